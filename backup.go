@@ -9,7 +9,7 @@ import (
 
 	"holdfast/app/backup"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // BackupOptions are the flags of holdfast backup that have the same names.
@@ -67,7 +67,7 @@ func (v *Vault) Backup(ctx context.Context, paths []string, o *BackupOptions) (R
 		return Result{}, fmt.Errorf("%w: a path of WithoutDump is empty", ErrInvalid)
 	}
 	req := backup.Request{
-		Backup: vault.Backup{
+		Backup: backuprun.Backup{
 			Paths: paths, Host: o.Host, Tags: o.Tags, AllowEmpty: o.AllowEmpty,
 			Archive: snapshot.ArchiveOptions{Exclude: exclude, OneFileSystem: o.OneFileSystem, KeepLocks: true},
 		},
@@ -80,7 +80,7 @@ func (v *Vault) Backup(ctx context.Context, paths []string, o *BackupOptions) (R
 	return resultOf(stored), shortfall(stored)
 }
 
-func (v *Vault) store(ctx context.Context, req backup.Request) (vault.Result, error) {
+func (v *Vault) store(ctx context.Context, req backup.Request) (backuprun.Result, error) {
 	req.Program, req.Events = "holdfast library", v.warnOfEvent
 	var stored backup.Result
 	err := v.use(ctx, toWrite, func(ctx context.Context, s session) (err error) {
@@ -92,7 +92,7 @@ func (v *Vault) store(ctx context.Context, req backup.Request) (vault.Result, er
 	return stored.Result, err
 }
 
-func resultOf(stored vault.Result) Result {
+func resultOf(stored backuprun.Result) Result {
 	stats := stored.Snapshot.Stats
 	r := Result{Snapshot: ID{stored.Final.Link.CID}, Files: stats.Files, Bytes: stats.Bytes, Added: stats.Added, Unmatched: stored.Notes.Unmatched}
 	r.Keys = stored.Notes.Keys
@@ -109,15 +109,15 @@ func resultOf(stored vault.Result) Result {
 }
 
 // shortfall is the error for a snapshot that is stored, and still needs a person's attention.
-func shortfall(stored vault.Result) error {
+func shortfall(stored backuprun.Result) error {
 	switch stored.Outcome() {
-	case vault.OutcomeUnread:
+	case backuprun.OutcomeUnread:
 		return fmt.Errorf("stored, but %w: %d could not be read", ErrIncomplete, stored.Snapshot.Stats.Unread)
-	case vault.OutcomeEmptied:
+	case backuprun.OutcomeEmptied:
 		return fmt.Errorf("stored, but %w: %q held files before and is empty now", ErrIncomplete, stored.Snapshot.Emptied[0])
-	case vault.OutcomeTorn:
+	case backuprun.OutcomeTorn:
 		return fmt.Errorf("stored, but %w: the database %q may be torn", ErrIncomplete, stored.Notes.FailedDatabases()[0].Path)
-	case vault.OutcomeThin:
+	case backuprun.OutcomeThin:
 		return ErrLowMargin
 	}
 	return nil

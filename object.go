@@ -7,7 +7,7 @@ import (
 
 	"holdfast/app/backup"
 	"holdfast/internal/ident"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // Put stores all that r gives as one object, and returns its ID. If reading fails, no object is stored.
@@ -16,7 +16,7 @@ func (v *Vault) Put(ctx context.Context, r io.Reader) (ID, Result, error) {
 	if r == nil {
 		return ID{}, Result{}, fmt.Errorf("%w: there is no reader", ErrInvalid)
 	}
-	stored, err := v.store(ctx, backup.Request{Backup: vault.Backup{Name: "object", Stream: r, Object: true, AllowEmpty: true}})
+	stored, err := v.store(ctx, backup.Request{Backup: backuprun.Backup{Name: "object", Stream: r, Object: true, AllowEmpty: true}})
 	if err != nil {
 		return ID{}, Result{}, err
 	}

@@ -15,7 +15,7 @@ import (
 	"holdfast/gateway/revocations"
 	"holdfast/internal/bg"
 	"holdfast/internal/typed"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // This file holds when removals and revocations of keys pass between this machine and the vault.
@@ -94,7 +94,7 @@ func (c Config) scratchDir() string {
 // FetchRevocations adds the vault's records about a key to those of this machine.
 func FetchRevocations(ctx context.Context, c Config, k accesskeys.Key) error {
 	b, err := c.newestRevocations(ctx)
-	if errors.Is(err, tablestore.ErrNoTable) || errors.Is(err, vault.ErrNoBuckets) {
+	if errors.Is(err, tablestore.ErrNoTable) || errors.Is(err, backuprun.ErrNoBuckets) {
 		return nil
 	}
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/jobs"
 )
@@ -24,7 +25,7 @@ func OnlyEmptied(s jobs.State) bool {
 }
 
 func (f *Facts) findEmptied(ctx context.Context, s *vault.Session) {
-	losses, _ := s.Losses(ctx) // without them each concern stands for itself
+	losses, _ := backuprun.Losses(ctx, s) // without them each concern stands for itself
 	for _, l := range losses {
 		if l.Emptied {
 			f.emptied = append(f.emptied, l.Newest)

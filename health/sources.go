@@ -9,6 +9,7 @@ import (
 	"holdfast/health/lossalarm"
 	"holdfast/internal/concern"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/local"
@@ -39,7 +40,7 @@ func sources() []source {
 func (f *Facts) readSources(h local.Home, now time.Time) {
 	names := Profiles(h, f.Vault)
 	for _, name := range names {
-		f.news = append(f.news, vault.GoneFolders(h, name)...)
+		f.news = append(f.news, backuprun.GoneFolders(h, name)...)
 		f.Asked = append(f.Asked, lossalarm.FolderGone)
 	}
 	for _, src := range sources() {

@@ -17,6 +17,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 )
@@ -34,7 +35,7 @@ func clientHome(dir string) local.Home {
 func beClient(dir string) {
 	made := make(chan struct{}, 1000)
 	files := 0
-	_, err := backUp(context.Background(), dir, vault.Backup{
+	_, err := backUp(context.Background(), dir, backuprun.Backup{
 		CheckpointBytes: 1 << 20,
 		Checkpoint: func(s catalog.Snapshot) {
 			fmt.Println("checkpoint", s.ID(), s.Info.Stats.Added)
@@ -51,17 +52,17 @@ func beClient(dir string) {
 	fmt.Println("ended", err)
 }
 
-func backUp(ctx context.Context, dir string, b vault.Backup) (vault.Result, error) {
+func backUp(ctx context.Context, dir string, b backuprun.Backup) (backuprun.Result, error) {
 	s, err := vault.Open(ctx, clientHome(dir), "shop", local.Options{})
 	if err != nil {
-		return vault.Result{}, err
+		return backuprun.Result{}, err
 	}
 	defer s.Close()
 	if _, err := s.Begin(ctx); err != nil {
-		return vault.Result{}, err
+		return backuprun.Result{}, err
 	}
 	b.Paths, b.Program = []string{filepath.Join(dir, "tree")}, "test"
-	return s.Backup(ctx, b)
+	return backuprun.Run(ctx, s, b)
 }
 
 // A client is killed with -9 in the middle of a backup. What its checkpoints hold can
@@ -103,7 +104,7 @@ func TestKilledClient(t *testing.T) {
 	var from catalog.Snapshot
 	count := &snapshot.Counters{}
 	begun := time.Now()
-	r, err := backUp(ctx, dir, vault.Backup{Continues: func(s catalog.Snapshot) { from = s }, Archive: snapshot.ArchiveOptions{Counters: count}})
+	r, err := backUp(ctx, dir, backuprun.Backup{Continues: func(s catalog.Snapshot) { from = s }, Archive: snapshot.ArchiveOptions{Counters: count}})
 	must(t, err)
 	t.Logf("killed after %d checkpoints with %d of %d bytes; the rerun added %d in %v, skipped %d files; nodes hold %d, then %d",
 		told, kept, whole, r.Snapshot.Stats.Added, time.Since(begun).Round(time.Millisecond), count.Skipped.Load(), used, usedBytes(t, n))

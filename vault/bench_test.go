@@ -13,7 +13,7 @@ import (
 
 	"holdfast/seal"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 )
@@ -34,7 +34,7 @@ func BenchmarkCommit(b *testing.B) {
 		if err := os.WriteFile(file, p, 0o600); err != nil {
 			b.Fatal(err)
 		}
-		r, err := s.Backup(b.Context(), vault.Backup{Paths: []string{file}, Program: "benchmark"})
+		r, err := backuprun.Run(b.Context(), s, backuprun.Backup{Paths: []string{file}, Program: "benchmark"})
 		if err != nil || !r.Complete() || r.Segments > 2 {
 			b.Fatalf("%d segments, complete %v: %v", r.Segments, r.Complete(), err)
 		}

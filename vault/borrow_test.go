@@ -16,6 +16,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 )
@@ -40,7 +42,7 @@ func TestNewMachinesBuildOnWhatTheyHaveVerified(t *testing.T) {
 	n, tree := clienttest.NewNetwork(t, 4, 4), t.TempDir()
 	m := clienttest.CreateWith(t, n, func(*vault.CreateOptions) {})
 	const files, size = 4, 200 << 10
-	var last vault.Result
+	var last backuprun.Result
 	for i := range files { // each in a segment of its own
 		clienttest.WriteRandom(t, filepath.Join(tree, fmt.Sprint(i)), size)
 		last = m.Backup(tree)
@@ -68,7 +70,7 @@ func TestNewMachinesBuildOnWhatTheyHaveVerified(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if last = m.Backup(tree); last.Snapshot.Stats.Added > most || last.Outcome() != vault.OutcomeDone {
+			if last = m.Backup(tree); last.Snapshot.Stats.Added > most || last.Outcome() != backuprun.OutcomeDone {
 				t.Fatalf("machine %d, night %d: %s, %d bytes sent", generation, night, last.Outcome(), last.Snapshot.Stats.Added)
 			}
 			s := m.Synced()
@@ -82,7 +84,7 @@ func TestNewMachinesBuildOnWhatTheyHaveVerified(t *testing.T) {
 		}
 		reader := claimed(t, n, m, ledger.Read)
 		reader.Restore(last.ID(), tree)
-		if h, err := reader.Synced().Check(t.Context(), vault.CheckOptions{Trees: true, ReadData: 1}); err != nil || !h.Safe() || h.Missing > 0 || len(h.False) > 0 {
+		if h, err := check.Run(t.Context(), reader.Synced(), check.Options{Trees: true, ReadData: 1}); err != nil || !h.Safe() || h.Missing > 0 || len(h.False) > 0 {
 			t.Fatalf("machine %d: %+v, %v", generation, h, err)
 		}
 	}

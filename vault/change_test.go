@@ -19,6 +19,7 @@ import (
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
+	"holdfast/vault/sessiontest"
 	"holdfast/vault/status"
 )
 
@@ -137,7 +138,7 @@ func TestChangeInterrupted(t *testing.T) {
 	tree := makeTree(t, 35)
 	m.Backup(tree)
 	s := m.Open()
-	if err := s.FreezeFor(t.Context(), m.Kit.Entropy, charters.Change{Renew: true}); err != nil {
+	if err := sessiontest.FreezeFor(t.Context(), s, m.Kit.Entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -167,7 +168,7 @@ func TestChangeUntold(t *testing.T) {
 	tree := makeTree(t, 35)
 	m.Backup(tree)
 	s := m.Open()
-	if err := s.KeepUntold(t, m.Kit.Entropy, charters.Change{Renew: true}); err != nil {
+	if err := sessiontest.KeepUntold(t, s, m.Kit.Entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -334,7 +335,7 @@ func approveChange(m *clienttest.Merchant, request ident.CID, key guardian.Key) 
 	if err != nil {
 		m.T.Fatal(err)
 	}
-	if err := s.HandOpinion(m.T.Context(), ledger.Approve, signed); err != nil {
+	if err := sessiontest.HandOpinion(m.T.Context(), s, ledger.Approve, signed); err != nil {
 		m.T.Fatal(err)
 	}
 }

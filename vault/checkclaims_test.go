@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/status"
 )
@@ -45,7 +45,7 @@ func TestSegmentLostDuringCheck(t *testing.T) {
 		}
 		return nil
 	}
-	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1, Trees: true, Progress: func(done, total int) {
+	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true, Progress: func(done, total int) {
 		if done < total {
 			return
 		}
@@ -80,7 +80,7 @@ func TestShardsLostAfterTheyWereRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1, Trees: true})
+	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true})
 	if err != nil || h.Present != h.Shards {
 		t.Fatalf("%+v, %v", h, err)
 	}
@@ -95,7 +95,7 @@ func TestShardsLostAfterTheyWereRead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	st, _, err := s.StatusAfter(t.Context(), &h, standing)
+	st, _, err := check.StatusAfter(t.Context(), s, &h, standing)
 	if err != nil || st.Report.LostCount == 0 {
 		t.Fatalf("%+v, %v", st.Report, err)
 	}
@@ -126,11 +126,11 @@ func TestReturnedShardsOffsetNoLoss(t *testing.T) {
 	if _, err := n.Break(t.Context(), testnet.Kill, n.Names()[3]); err != nil {
 		t.Fatal(err)
 	}
-	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1})
+	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1})
 	if err != nil || h.Shards-h.Present < 3 {
 		t.Fatalf("%+v, %v", h, err)
 	}
-	st, _, err := s.StatusAfter(t.Context(), &h, standing)
+	st, _, err := check.StatusAfter(t.Context(), s, &h, standing)
 	if v := h.Findings(st, standing).Verdict(); err != nil || v != status.VerdictReduced {
 		t.Fatalf("verdict %s, %v", v, err)
 	}
@@ -149,7 +149,7 @@ func TestReturnedShardsOffsetNoLoss(t *testing.T) {
 		}
 	}
 	s.Close()
-	st, _, err = m.Synced().StatusAfter(t.Context(), &h, standing)
+	st, _, err = check.StatusAfter(t.Context(), m.Synced(), &h, standing)
 	if err != nil || st.Report.LostCount == 0 {
 		t.Fatalf("%+v, %v", st.Report, err)
 	}

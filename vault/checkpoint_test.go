@@ -23,7 +23,9 @@ import (
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/object"
 )
@@ -69,7 +71,7 @@ func (c *checkpoints) note(s catalog.Snapshot) {
 }
 
 // runBackup backs up with small checkpoints. Every session is a new one, as after a crash.
-func runBackup(m *clienttest.Merchant, ctx context.Context, b vault.Backup, c *checkpoints) (vault.Result, error) {
+func runBackup(m *clienttest.Merchant, ctx context.Context, b backuprun.Backup, c *checkpoints) (backuprun.Result, error) {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
@@ -83,7 +85,7 @@ func runBackup(m *clienttest.Merchant, ctx context.Context, b vault.Backup, c *c
 	if c != nil {
 		b.Checkpoint = c.note
 	}
-	return s.Backup(ctx, b)
+	return backuprun.Run(ctx, s, b)
 }
 
 // usedBy is how many bytes of shards the nodes hold.
@@ -196,7 +198,7 @@ func TestCheckpointsOfARun(t *testing.T) {
 	m := clienttest.CreateVault(t, n)
 	tree := bigTree(t, 40)
 	var c checkpoints
-	r, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Progress: c.pace(t.Context(), 10)}}, &c)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Progress: c.pace(t.Context(), 10)}}, &c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -219,12 +221,12 @@ func TestCheckpointsOfARun(t *testing.T) {
 		t.Error("no checkpoint holds a file")
 	}
 	s, _ := viewOf(m, "latest")
-	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1, Trees: true})
+	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true})
 	if err != nil || !h.Safe() || h.Present != h.Shards || h.Snapshots != len(c.made)+1 || h.Segments != r.Segments {
 		t.Errorf("check: %+v, %v; the run introduced %d segments", h, err, r.Segments)
 	}
 	s.Close()
-	again, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}}, nil)
+	again, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}}, nil)
 	if err != nil || again.Snapshot.Stats.Added > 100_000 {
 		t.Errorf("stored again: %d bytes, %v", again.Snapshot.Stats.Added, err)
 	}
@@ -246,8 +248,8 @@ func TestInterruptedBackup(t *testing.T) {
 		}
 	}}
 	count := &object.Counters{}
-	_, err := runBackup(m, ctx, vault.Backup{Paths: []string{tree}, Count: count, Archive: snapshot.ArchiveOptions{Progress: c.pace(ctx, 10)}}, &c)
-	var stopped *vault.Interrupted
+	_, err := runBackup(m, ctx, backuprun.Backup{Paths: []string{tree}, Count: count, Archive: snapshot.ArchiveOptions{Progress: c.pace(ctx, 10)}}, &c)
+	var stopped *backuprun.Interrupted
 	if !errors.As(err, &stopped) || !errors.Is(err, context.Canceled) {
 		t.Fatalf("a backup that was cancelled: %v", err)
 	}
@@ -271,7 +273,7 @@ func TestInterruptedBackup(t *testing.T) {
 	kept := last.Info.Stats.Added
 
 	from, counted := catalog.Snapshot{}, &snapshot.Counters{}
-	r, err := runBackup(m, t.Context(), vault.Backup{
+	r, err := runBackup(m, t.Context(), backuprun.Backup{
 		Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Counters: counted}, Continues: func(s catalog.Snapshot) { from = s },
 	}, nil)
 	if err != nil {
@@ -312,10 +314,10 @@ func TestKeptAtTheEnd(t *testing.T) {
 	for _, keep := range []int64{1 << 40, 1 << 20} {
 		ctx, cancel := context.WithCancel(t.Context())
 		var c checkpoints
-		_, err := runBackup(m, ctx, vault.Backup{
+		_, err := runBackup(m, ctx, backuprun.Backup{
 			Name: "dump", Stream: &held{Reader: bytes.NewReader(data), then: cancel}, CheckpointBytes: 1 << 40, KeepBytes: keep,
 		}, &c)
-		var stopped *vault.Interrupted
+		var stopped *backuprun.Interrupted
 		if !errors.As(err, &stopped) {
 			t.Fatal(err)
 		}
@@ -323,7 +325,7 @@ func TestKeptAtTheEnd(t *testing.T) {
 			t.Errorf("keep from %d: %d checkpoints, %+v", keep, len(c.made), stopped)
 		}
 	}
-	r, err := runBackup(m, t.Context(), vault.Backup{Name: "dump", Stream: bytes.NewReader(data)}, nil)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Name: "dump", Stream: bytes.NewReader(data)}, nil)
 	if err != nil || r.Snapshot.Stats.Added > inCutter {
 		t.Errorf("stored again: %d of %d bytes, %v", r.Snapshot.Stats.Added, len(data), err)
 	}
@@ -356,7 +358,7 @@ func TestInterruptedStream(t *testing.T) {
 	broken := errors.New("the disk of the database is gone")
 	c := checkpoints{more: make(chan struct{}, 1000)}
 	slow := &stepped{parts: [][]byte{data[:16<<20], data[16<<20 : 32<<20], data[32<<20 : 36<<20]}, wait: func() { <-c.more }}
-	_, err := runBackup(m, t.Context(), vault.Backup{
+	_, err := runBackup(m, t.Context(), backuprun.Backup{
 		Name: "dump.sql", Stream: io.MultiReader(slow, failed{broken}), CheckpointBytes: 2 << 20,
 	}, &c)
 	if !errors.Is(err, broken) || len(c.made) < 2 {
@@ -371,7 +373,7 @@ func TestInterruptedStream(t *testing.T) {
 	}
 	kept := c.made[len(c.made)-1].Info.Stats.Added
 	used := usedBy(m)
-	r, err := runBackup(m, t.Context(), vault.Backup{Name: "dump.sql", Stream: bytes.NewReader(data), CheckpointBytes: 1 << 40}, nil)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Name: "dump.sql", Stream: bytes.NewReader(data), CheckpointBytes: 1 << 40}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -404,7 +406,7 @@ func TestCheckpointsByTime(t *testing.T) {
 	made := make(chan struct{}, 100)
 	c := checkpoints{then: func(int) { made <- struct{}{} }}
 	slow := &stepped{parts: [][]byte{noise(1, 16<<20), noise(2, 16<<20), noise(3, 1000)}, wait: func() { <-made }}
-	r, err := runBackup(m, t.Context(), vault.Backup{Name: "slow", Stream: slow, CheckpointBytes: 1 << 40, CheckpointEvery: 10 * time.Millisecond}, &c)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Name: "slow", Stream: slow, CheckpointBytes: 1 << 40, CheckpointEvery: 10 * time.Millisecond}, &c)
 	if err != nil || len(c.made) < 2 {
 		t.Fatalf("%d checkpoints, %v", len(c.made), err)
 	}
@@ -456,7 +458,7 @@ func TestCheckpointsThenTooFewNodes(t *testing.T) {
 			giveUp()
 		}
 	}
-	_, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Progress: c.pace(ctx, 10)}}, &c)
+	_, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Progress: c.pace(ctx, 10)}}, &c)
 	if !errors.Is(err, object.ErrTooFewHolders) {
 		t.Fatalf("with 2 of 4 nodes: %v", err)
 	}
@@ -467,7 +469,7 @@ func TestCheckpointsThenTooFewNodes(t *testing.T) {
 	}
 	kept := c.made[len(c.made)-1]
 	restorePart(m, kept.ID(), tree)
-	r, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}}, nil)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -501,7 +503,7 @@ func TestContinueTwice(t *testing.T) {
 				cancel()
 			}
 		}}
-		if _, err := runBackup(m, ctx, vault.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Workers: 1, Progress: c.pace(ctx, 8)}}, &c); !errors.Is(err, context.Canceled) {
+		if _, err := runBackup(m, ctx, backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Workers: 1, Progress: c.pace(ctx, 8)}}, &c); !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
 		}
 		return c.made
@@ -524,14 +526,14 @@ func TestContinueTwice(t *testing.T) {
 	}
 	s.Close()
 	counted := &snapshot.Counters{}
-	if _, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil); err != nil {
+	if _, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if int(counted.Skipped.Load()) < files {
 		t.Errorf("%d files were skipped, the first run had finished %d", counted.Skipped.Load(), files)
 	}
 	counted = &snapshot.Counters{}
-	if _, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}, Force: true, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil); err != nil || counted.Skipped.Load() != 0 {
+	if _, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Force: true, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil); err != nil || counted.Skipped.Load() != 0 {
 		t.Errorf("--force skips %d files, %v", counted.Skipped.Load(), err)
 	}
 	m.Restore("latest", tree)
@@ -548,7 +550,7 @@ func TestSegmentsOfCheckpointsAreIntroducedOnce(t *testing.T) {
 	m := clienttest.CreateVault(t, n)
 	tree := bigTree(t, 68)
 	var c checkpoints
-	r, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}, CheckpointBytes: 1, Archive: snapshot.ArchiveOptions{Workers: 1, Progress: c.pace(t.Context(), 1)}}, &c)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, CheckpointBytes: 1, Archive: snapshot.ArchiveOptions{Workers: 1, Progress: c.pace(t.Context(), 1)}}, &c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/status"
 )
@@ -23,7 +23,7 @@ func TestCheckCountsVotesAtItsEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1})
+	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestCheckCountsVotesAtItsEnd(t *testing.T) {
 		if dead%2 == 0 {
 			continue
 		}
-		st, standing, err := s.StatusAfter(t.Context(), &h, before)
+		st, standing, err := check.StatusAfter(t.Context(), s, &h, before)
 		if v := h.Findings(st, standing).Verdict(); err != nil || v.Safe() || st.AcceptsBackups() || dead == 1 && st.Voters.Able != 2 {
 			t.Errorf("%d of 4 members have died: verdict %s, %d can vote: %v", dead+1, v, st.Voters.Able, err)
 		}
@@ -57,14 +57,14 @@ func TestCheckVouchesForNoNewHolder(t *testing.T) {
 	s := m.Open()
 	before, err := s.Sync(ctx)
 	must(before, err)
-	h, err := s.Check(ctx, vault.CheckOptions{ReadData: 1})
+	h, err := check.Run(ctx, s, check.Options{ReadData: 1})
 	must(h, err)
 	spare, err := n.Add(ctx, n.OperatorOf("node-1"))
 	must(spare, err)
 	must(n.Break(ctx, testnet.Kill, "node-1"))
 	statusUntil(m, status.Status.Whole)
 	must(n.Break(ctx, testnet.Kill, spare))
-	st, standing, err := s.StatusAfter(ctx, &h, before)
+	st, standing, err := check.StatusAfter(ctx, s, &h, before)
 	must(st, err)
 	if f := h.Findings(st, standing); f.Missing == 0 {
 		t.Errorf("%d of %d shards are there, and the verdict is %s", st.Report.Live, st.Report.Shards, f.Verdict())

@@ -17,6 +17,7 @@ import (
 	"holdfast/node/identity"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
@@ -71,7 +72,7 @@ func TestWrongClock(t *testing.T) {
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Backup(t.Context(), vault.Backup{Paths: []string{makeTree(t, 9)}, Program: "test"}); !errors.Is(err, holders.ErrCertificates) {
+	if _, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{makeTree(t, 9)}, Program: "test"}); !errors.Is(err, holders.ErrCertificates) {
 		t.Errorf("a backup while all certificates have expired: %v", err)
 	}
 }

@@ -28,6 +28,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
@@ -87,7 +88,7 @@ func backUpRandom(m *clienttest.Merchant, name string, size int) error {
 	}
 	defer s.Close()
 	if _, err = s.Begin(m.T.Context()); err == nil {
-		_, err = s.Backup(m.T.Context(), vault.Backup{Paths: []string{dir}, Program: "test"})
+		_, err = backuprun.Run(m.T.Context(), s, backuprun.Backup{Paths: []string{dir}, Program: "test"})
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/holders"
 )
@@ -54,7 +54,7 @@ func TestBackupSendsAgainWhatItsSamplesFindDamaged(t *testing.T) {
 		for _, member := range s.Charter().Members {
 			s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Weight: ledger.FullWeight, Lacks: true})
 		}
-		r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{tree}, Program: "test"})
+		r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
 		s.Close()
 		if err != nil || (r.Snapshot.Stats.Added > 0) != wantSent {
 			t.Errorf("%d damaged holders: %d bytes are sent again, %+v, %v", damaged, r.Snapshot.Stats.Added, r.Durability, err)

@@ -15,6 +15,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
@@ -38,7 +39,7 @@ func tryBackup(m *clienttest.Merchant, p []byte) error {
 	if _, err := s.Begin(m.T.Context()); err != nil {
 		return err
 	}
-	_, err := s.Backup(m.T.Context(), vault.Backup{Name: "f", Stream: bytes.NewReader(p), Program: "test"})
+	_, err := backuprun.Run(m.T.Context(), s, backuprun.Backup{Name: "f", Stream: bytes.NewReader(p), Program: "test"})
 	return err
 }
 
@@ -169,7 +170,7 @@ func TestRevoke(t *testing.T) {
 	if err := os.RemoveAll(host.Home.Cache); err != nil { // what it has in its cache it may read for ever
 		t.Fatal(err)
 	}
-	if _, err := busy.Backup(t.Context(), vault.Backup{Name: "f", Stream: bytes.NewReader(noise(1, 1<<20)), Program: "test"}); !errors.Is(err, ledger.ErrRevoked) && !errors.Is(err, shardrpc.ErrRevoked) {
+	if _, err := backuprun.Run(t.Context(), busy, backuprun.Backup{Name: "f", Stream: bytes.NewReader(noise(1, 1<<20)), Program: "test"}); !errors.Is(err, ledger.ErrRevoked) && !errors.Is(err, shardrpc.ErrRevoked) {
 		t.Errorf("a run that was under way goes on: %v", err)
 	}
 	if v, err := busy.Catalog.Read(t.Context(), snap, nil); err == nil {

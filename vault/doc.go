@@ -1,21 +1,5 @@
-// Package vault opens a Session and does what a merchant does with it: create a vault, back up, and check. It does not
-// verify the ledger, code or carry bytes, or print. It assembles the packages in its folder. A backup reads from top to
-// bottom in backup.go.
+// Package vault creates a vault, and opens it as a Session, which assembles the packages in this folder. It does not
+// verify the ledger, code or carry bytes, or print. The packages backuprun and check work on a Session.
 //
 // Most files here are tests, which run the whole client against real nodes.
-//
-// # What a crash during a commit leaves
-//
-//	a row has reached a node's tmp/   a temporary file, removed at start
-//	the row is acknowledged           the shard; index and book are reconciled with the files
-//	segments are placed               provisional shards, kept for 9 days; a receipt promises 8
-//	the entry is signed               a draft, which the lane's next run offers again if holders have its shards
-//	a member has voted                its lock; split votes are resolved at the next attempt
-//	one member has the certificate    the next reader or writer spreads it
-//	a quorum has it                   a final snapshot; local caches can be rebuilt
-//
-// A checkpoint is such a commit, which is made while reading continues. Its tree has whole files only, but it
-// introduces every segment placed so far, so unfinished files are not sent again. Without a quorum it is retried until
-// reading ends. The next run compares files with the checkpoints of up to three interrupted runs, then with the last
-// complete snapshot.
 package vault

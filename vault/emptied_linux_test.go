@@ -13,7 +13,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
 
@@ -66,7 +66,7 @@ func TestDiskFailsThenIsGone(t *testing.T) {
 		{name: "still gone", before: func() {}, emptied: [][]byte{[]byte(disk)}},
 	} {
 		night.before()
-		r, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{home}}, nil)
+		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{home}}, nil)
 		if err != nil {
 			t.Fatal(night.name, err)
 		}

@@ -13,7 +13,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 )
@@ -57,7 +57,7 @@ func TestEmptiedSource(t *testing.T) {
 		{name: "and so it stays", before: func() {}},
 	} {
 		night.before()
-		r, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{disk, home}, AllowEmpty: night.allow}, nil)
+		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{disk, home}, AllowEmpty: night.allow}, nil)
 		if err != nil {
 			t.Fatal(night.name, err)
 		}
@@ -75,7 +75,7 @@ func TestEmptiedSource(t *testing.T) {
 		if rules.ExcludeCaches {
 			write(filepath.Join(disk, "1"), "photo")
 		}
-		r, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{disk, home}, Archive: rules}, nil)
+		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{disk, home}, Archive: rules}, nil)
 		if err != nil || (len(r.Snapshot.Emptied) == 0) != rules.ExcludeCaches {
 			t.Errorf("two jobs: %q is marked as emptied, %v", r.Snapshot.Emptied, err)
 		}
@@ -84,7 +84,7 @@ func TestEmptiedSource(t *testing.T) {
 	// A device that may only add cannot read its last snapshot. Its cache may be gone every night.
 	host := m.Joined("host", devices.NewDevice{Rights: ledger.Append})
 	for _, want := range []int{0, 1} {
-		r, err := runBackup(host, t.Context(), vault.Backup{Paths: []string{home}}, nil)
+		r, err := runBackup(host, t.Context(), backuprun.Backup{Paths: []string{home}}, nil)
 		if err != nil || len(r.Snapshot.Emptied) != want {
 			t.Errorf("a device that cannot read: %q is marked as emptied, not %d paths, %v", r.Snapshot.Emptied, want, err)
 		}
@@ -97,17 +97,17 @@ func TestEmptiedSource(t *testing.T) {
 	list := []string{disk, dump, filepath.Join(home, "other")}
 	write(list[2], "other")
 	for _, want := range []int{0, 1} {
-		r, err := runBackup(m, t.Context(), vault.Backup{Paths: list, Archive: snapshot.ArchiveOptions{Listed: list}}, nil)
+		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: list, Archive: snapshot.ArchiveOptions{Listed: list}}, nil)
 		if err != nil || len(r.Snapshot.Emptied) != want {
 			t.Errorf("a list: %q is marked as emptied, not %d paths, %v", r.Snapshot.Emptied, want, err)
 		}
 		os.Remove(filepath.Join(disk, "1"))
 		os.Remove(dump)
 	}
-	if _, err := runBackup(m, t.Context(), vault.Backup{Name: "dump.sql", Stream: strings.NewReader("")}, nil); !errors.Is(err, vault.ErrEmptyStream) {
+	if _, err := runBackup(m, t.Context(), backuprun.Backup{Name: "dump.sql", Stream: strings.NewReader("")}, nil); !errors.Is(err, backuprun.ErrEmptyStream) {
 		t.Errorf("an empty stream: %v", err)
 	}
-	if _, err := runBackup(m, t.Context(), vault.Backup{Name: "dump.sql", Stream: strings.NewReader(""), AllowEmpty: true}, nil); err != nil {
+	if _, err := runBackup(m, t.Context(), backuprun.Backup{Name: "dump.sql", Stream: strings.NewReader(""), AllowEmpty: true}, nil); err != nil {
 		t.Errorf("an empty stream that is allowed: %v", err)
 	}
 }

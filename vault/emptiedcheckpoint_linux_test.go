@@ -13,7 +13,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
 
@@ -53,13 +53,13 @@ func TestMountOfACheckpointIsMissed(t *testing.T) {
 					cancel()
 				}
 			}}
-			if _, err = runBackup(m, ctx, vault.Backup{Paths: paths, KeepBytes: 1, Archive: stop}, &c); !errors.Is(err, context.Canceled) || len(c.made) != 1 {
+			if _, err = runBackup(m, ctx, backuprun.Backup{Paths: paths, KeepBytes: 1, Archive: stop}, &c); !errors.Is(err, context.Canceled) || len(c.made) != 1 {
 				t.Fatalf("%d checkpoints, %v", len(c.made), err)
 			}
 			if err := unix.Unmount(disk, unix.MNT_DETACH); err != nil {
 				t.Fatal(err)
 			}
-			night := func(b vault.Backup, want vault.Outcome) {
+			night := func(b backuprun.Backup, want backuprun.Outcome) {
 				t.Helper()
 				b.Paths = paths
 				if r, err := runBackup(m, t.Context(), b, nil); err != nil || r.Outcome() != want {
@@ -71,15 +71,15 @@ func TestMountOfACheckpointIsMissed(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				night(vault.Backup{Archive: snapshot.ArchiveOptions{Exclude: without}}, vault.OutcomeDone)
+				night(backuprun.Backup{Archive: snapshot.ArchiveOptions{Exclude: without}}, backuprun.OutcomeDone)
 			}
 			if how == "given" {
-				night(vault.Backup{Archive: snapshot.ArchiveOptions{ExcludeCaches: true}}, vault.OutcomeEmptied)
+				night(backuprun.Backup{Archive: snapshot.ArchiveOptions{ExcludeCaches: true}}, backuprun.OutcomeEmptied)
 			}
-			night(vault.Backup{}, vault.OutcomeEmptied)
+			night(backuprun.Backup{}, backuprun.OutcomeEmptied)
 			if how == "given" {
-				night(vault.Backup{AllowEmpty: true}, vault.OutcomeDone)
-				night(vault.Backup{}, vault.OutcomeDone)
+				night(backuprun.Backup{AllowEmpty: true}, backuprun.OutcomeDone)
+				night(backuprun.Backup{}, backuprun.OutcomeDone)
 			}
 		})
 	}

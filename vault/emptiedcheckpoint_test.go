@@ -7,13 +7,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
 	"holdfast/snapshot/retention"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/forget"
 )
@@ -38,15 +37,15 @@ func TestDiskOfACheckpointIsMissed(t *testing.T) {
 			cancel()
 		}
 	}}
-	_, err = runBackup(m, ctx, vault.Backup{Paths: []string{disk, etc}, KeepBytes: 1, Archive: stop}, &c)
+	_, err = runBackup(m, ctx, backuprun.Backup{Paths: []string{disk, etc}, KeepBytes: 1, Archive: stop}, &c)
 	if !errors.Is(err, context.Canceled) || len(c.made) != 1 {
 		t.Fatalf("%d checkpoints, %v", len(c.made), err)
 	}
 	if err := os.Remove(photo); err != nil {
 		t.Fatal(err)
 	}
-	r, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{disk, etc}}, nil)
-	if err != nil || r.Outcome() != vault.OutcomeEmptied {
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{disk, etc}}, nil)
+	if err != nil || r.Outcome() != backuprun.OutcomeEmptied {
 		t.Errorf("the outcome is %q, %v", r.Outcome(), err)
 	}
 	choice, err := m.Synced().Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
@@ -74,16 +73,16 @@ func TestDiskOfACheckpointUnderAnotherName(t *testing.T) {
 		}
 	}}
 	paths := []string{disk, etc}
-	_, err := runBackup(m, ctx, vault.Backup{Host: "first", Paths: paths, KeepBytes: 1, Archive: stop}, &c)
+	_, err := runBackup(m, ctx, backuprun.Backup{Host: "first", Paths: paths, KeepBytes: 1, Archive: stop}, &c)
 	if !errors.Is(err, context.Canceled) || len(c.made) != 1 {
 		t.Fatalf("%d checkpoints, %v", len(c.made), err)
 	}
 	if err := os.Remove(photo); err != nil {
 		t.Fatal(err)
 	}
-	for _, b := range []vault.Backup{{Host: "second"}, {Host: "third", AllowEmpty: true}, {Host: "fourth"}} {
+	for _, b := range []backuprun.Backup{{Host: "second"}, {Host: "third", AllowEmpty: true}, {Host: "fourth"}} {
 		b.Paths = paths
-		if r, err := runBackup(m, t.Context(), b, nil); err != nil || (r.Outcome() == vault.OutcomeEmptied) != (b.Host == "second") {
+		if r, err := runBackup(m, t.Context(), b, nil); err != nil || (r.Outcome() == backuprun.OutcomeEmptied) != (b.Host == "second") {
 			t.Errorf("%s: the outcome is %q, %v", b.Host, r.Outcome(), err)
 		}
 	}
@@ -97,7 +96,7 @@ func TestPathUnderAnEarlierName(t *testing.T) {
 	photo := filepath.Join(disk, "photo")
 	run := func(host string, want bool) {
 		t.Helper()
-		if r, err := runBackup(m, t.Context(), vault.Backup{Host: host, Paths: []string{disk}}, nil); err != nil || (r.Outcome() == vault.OutcomeEmptied) != want {
+		if r, err := runBackup(m, t.Context(), backuprun.Backup{Host: host, Paths: []string{disk}}, nil); err != nil || (r.Outcome() == backuprun.OutcomeEmptied) != want {
 			t.Errorf("host %q: the outcome is %q, %v", host, r.Outcome(), err)
 		}
 	}
@@ -110,24 +109,4 @@ func TestPathUnderAnEarlierName(t *testing.T) {
 		t.Fatal(err)
 	}
 	run("", true)
-}
-
-// Each night's container has a new name, and gets its profile from the image.
-func TestPathInANewContainer(t *testing.T) {
-	t.Parallel()
-	s, disk := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4)).Synced(), t.TempDir()
-	photo := filepath.Join(disk, "photo")
-	_, err := s.Begin(t.Context())
-	if err := errors.Join(err, os.WriteFile(photo, []byte("text"), 0o644)); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"full", "missed", "missed again", "allowed", "quiet"} {
-		r := s.BackupAs(t, name, vault.Backup{Paths: []string{disk}, AllowEmpty: name == "allowed"})
-		if (r.Outcome() == vault.OutcomeEmptied) != strings.HasPrefix(name, "missed") {
-			t.Errorf("%s: the outcome is %q", name, r.Outcome())
-		}
-		if err := os.RemoveAll(photo); err != nil {
-			t.Fatal(err)
-		}
-	}
 }

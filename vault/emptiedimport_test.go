@@ -13,7 +13,7 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/snapshot/retention"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/forget"
 )
@@ -40,19 +40,19 @@ func TestImportKeepsWhatTheFirstBackupLacks(t *testing.T) {
 	v := clienttest.ReadNamed(t, s, whole.ID())
 	top, err := snapshot.Find(ctx, v, whole.Snapshot.Root, snapshot.PathIn(dir))
 	must(err)
-	k := vault.CarryOf(v, snapshot.Imported, nil)
+	k := backuprun.CarryOf(v, snapshot.Imported, nil)
 	k.Info.Paths, k.Info.Omitted = [][]byte{[]byte(db), []byte(www)}, nil
 	k.Info.Carried = &snapshot.Carried{Why: snapshot.Imported, From: "1", Time: snapshot.Time{10}}
 	k.Write = func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 		return snapshot.Copier{From: v, To: to, SameKeys: true}.Copy(ctx, top.Tree)
 	}
-	_, err = s.Backup(ctx, vault.Backup{Carry: k})
+	_, err = backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 	must(err)
 	v.Close()
 	s.Close()
 
 	must(os.Remove(filepath.Join(db, "f")))
-	if got := m.Backup(db, www).Outcome(); got != vault.OutcomeEmptied {
+	if got := m.Backup(db, www).Outcome(); got != backuprun.OutcomeEmptied {
 		t.Errorf("the first backup is %s", got)
 	}
 	s = m.Synced()

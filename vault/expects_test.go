@@ -7,7 +7,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
 
@@ -22,14 +22,14 @@ func TestBackupExpectsTheLastTotals(t *testing.T) {
 	}
 	for _, step := range []struct {
 		name   string
-		backup vault.Backup
+		backup backuprun.Backup
 		files  int64
 	}{
-		{"a first backup", vault.Backup{}, 0},
-		{"the next one", vault.Backup{}, 3},
-		{"one that reads all files", vault.Backup{Force: true}, 3},
-		{"a new exclusion", vault.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 0},
-		{"the same exclusion", vault.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 2},
+		{"a first backup", backuprun.Backup{}, 0},
+		{"the next one", backuprun.Backup{}, 3},
+		{"one that reads all files", backuprun.Backup{Force: true}, 3},
+		{"a new exclusion", backuprun.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 0},
+		{"the same exclusion", backuprun.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 2},
 	} {
 		b, told := step.backup, snapshot.Stats{Files: -1}
 		b.Paths, b.Expects = []string{tree}, func(last snapshot.Stats) { told = last }

@@ -14,7 +14,7 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/seal"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/view/past"
@@ -38,7 +38,7 @@ func BenchmarkFind(b *testing.B) {
 		info := snapshot.Snapshot{Host: "shop", Paths: [][]byte{[]byte("/")}, Carried: &snapshot.Carried{
 			Why: snapshot.Imported, From: fmt.Sprint(shop.day), Time: snapshot.Time{int64(1e9 + shop.day)},
 		}}
-		if _, err := s.Backup(b.Context(), vault.Backup{Program: "benchmark", Carry: &vault.Carry{Info: info, Write: shop.write}}); err != nil {
+		if _, err := backuprun.Run(b.Context(), s, backuprun.Backup{Program: "benchmark", Carry: &backuprun.Carry{Info: info, Write: shop.write}}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -22,14 +22,17 @@ import (
 	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/forget"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
 	"holdfast/vault/replica/lookup"
+	"holdfast/vault/sessiontest"
 	"holdfast/vault/visit"
 )
 
@@ -56,7 +59,7 @@ func TestForget(t *testing.T) {
 	last := m.Backup(tree)
 
 	s := m.Synced()
-	before, err := s.Check(t.Context(), vault.CheckOptions{})
+	before, err := check.Run(t.Context(), s, check.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +73,7 @@ func TestForget(t *testing.T) {
 	if _, err := s.Catalog.Resolve(t.Context(), gone.ID()[:8], catalog.Filter{}); !errors.Is(err, catalog.ErrNoSnapshot) {
 		t.Errorf("a released snapshot: %v", err)
 	}
-	after, err := s.Check(t.Context(), vault.CheckOptions{Trees: true})
+	after, err := check.Run(t.Context(), s, check.Options{Trees: true})
 	if err != nil || !after.Safe() || after.Segments != before.Segments-done[0].Segments || after.Snapshots != 2 {
 		t.Errorf("%d segments, %d after %d were released; %+v, %v", before.Segments, after.Segments, done[0].Segments, after, err)
 	}
@@ -98,7 +101,7 @@ func TestForget(t *testing.T) {
 	if _, err := s.Forget.Choose(t.Context(), named); !errors.Is(err, catalog.ErrNoSnapshot) {
 		t.Errorf("asking again for what is released: %v", err)
 	}
-	if err := s.HalfUndo(t.Context(), k.Releases[0]); err != nil {
+	if err := sessiontest.HalfUndo(t.Context(), s, k.Releases[0]); err != nil {
 		t.Fatal(err)
 	}
 	if c, err := s.Forget.Choose(t.Context(), named); err != nil || len(c.Unasked()) != 1 || c.Unasked()[0].ID() != gone.ID() {
@@ -214,7 +217,7 @@ func TestNarrowerPolicy(t *testing.T) {
 	m := clienttest.CreateWith(t, clienttest.NewNetwork(t, 4, 4), func(c *vault.CreateOptions) { c.Cooling = time.Hour })
 	tree := makeTree(t, 29)
 	for _, tag := range []string{"weekly", "nightly", "nightly"} {
-		if _, err := runBackup(m, t.Context(), vault.Backup{Paths: []string{tree}, Tags: []string{tag}, CheckpointBytes: 1 << 30}, nil); err != nil {
+		if _, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Tags: []string{tag}, CheckpointBytes: 1 << 30}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -435,7 +438,7 @@ func TestReleasedMeanwhile(t *testing.T) {
 		t.Fatal(err)
 	}
 	var once sync.Once
-	r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{tree}, Program: "test", Archive: snapshot.ArchiveOptions{
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test", Archive: snapshot.ArchiveOptions{
 		Progress: func(snapshot.Event) { once.Do(release) },
 	}})
 	if err != nil {
@@ -446,7 +449,7 @@ func TestReleasedMeanwhile(t *testing.T) {
 	}
 	s.Close()
 	m.Restore("latest", tree)
-	if h, err := m.Synced().Check(t.Context(), vault.CheckOptions{Trees: true}); err != nil || !h.Safe() {
+	if h, err := check.Run(t.Context(), m.Synced(), check.Options{Trees: true}); err != nil || !h.Safe() {
 		t.Errorf("after it: %+v, %v", h, err)
 	}
 }
@@ -462,12 +465,12 @@ func TestStreamReleasedMeanwhile(t *testing.T) {
 	data := make([]byte, 3<<20)
 	rand.Read(data)
 	m.Backup(makeTree(t, 27))
-	stream := func(s *vault.Session, r io.Reader) (vault.Result, error) {
+	stream := func(s *vault.Session, r io.Reader) (backuprun.Result, error) {
 		t.Helper()
 		if _, err := s.Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		return s.Backup(t.Context(), vault.Backup{Name: "dump", Stream: r, Program: "test"})
+		return backuprun.Run(t.Context(), s, backuprun.Backup{Name: "dump", Stream: r, Program: "test"})
 	}
 	s := m.Open()
 	gone, err := stream(s, bytes.NewReader(data))
@@ -481,7 +484,7 @@ func TestStreamReleasedMeanwhile(t *testing.T) {
 		defer other.Close()
 		m.Forget(other, m.Owner(), gone.ID())
 	})))
-	if !errors.Is(err, vault.ErrReleased) {
+	if !errors.Is(err, backuprun.ErrReleased) {
 		t.Fatalf("a stream that counts on what is released meanwhile: %v", err)
 	}
 	r, err := stream(s, bytes.NewReader(data))
@@ -510,13 +513,13 @@ func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
 	rand.Read(data)
 	m.Backup(makeTree(t, 28))
 	s := m.Open()
-	var last vault.Result
+	var last backuprun.Result
 	for i := range 2 {
 		if _, err := s.Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		var err error
-		if last, err = s.Backup(t.Context(), vault.Backup{Name: "dump", Stream: bytes.NewReader(data), Program: "test"}); err != nil {
+		if last, err = backuprun.Run(t.Context(), s, backuprun.Backup{Name: "dump", Stream: bytes.NewReader(data), Program: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		if i > 0 {
@@ -563,7 +566,7 @@ func TestErased(t *testing.T) {
 	}
 	// Half of what is stored is parity: every segment of the file takes twice its size.
 	clienttest.Eventually(t, "the nodes have erased what was released", func() bool { return bytesOnDisk(t, n) <= before-2*3<<20 })
-	if h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1, Trees: true}); err != nil || !h.Safe() || h.Present != h.Shards {
+	if h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true}); err != nil || !h.Safe() || h.Present != h.Shards {
 		t.Errorf("what stays: %+v, %v", h, err)
 	}
 	s.Close()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/snapshot/loss"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/handover"
 )
 
@@ -32,7 +33,7 @@ func TestASizeIsComparedWhereTheVaultLacksTheSnapshot(t *testing.T) {
 			for run := range 2 {
 				s.Backup(s.dir)
 				session := s.Synced()
-				losses, err := session.Losses(t.Context())
+				losses, err := backuprun.Losses(t.Context(), session)
 				s.check(err)
 				s.check(session.Close())
 				if len(losses) != c.alarms {

@@ -11,13 +11,13 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/devices"
 	"holdfast/vault/news"
 )
 
-func (s settingsShop) ignoring(name string) vault.Backup {
-	return vault.Backup{Paths: s.at("shop"), Archive: snapshot.ArchiveOptions{IgnoreFile: name}}
+func (s settingsShop) ignoring(name string) backuprun.Backup {
+	return backuprun.Backup{Paths: s.at("shop"), Archive: snapshot.ArchiveOptions{IgnoreFile: name}}
 }
 
 // The loss is that of a deletion, also on a night when the owner's rules change or the notes are gone.

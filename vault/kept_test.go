@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 )
 
@@ -30,7 +30,7 @@ func TestKeptDirectoriesHideNoLoss(t *testing.T) {
 	if err := m.Dump(s, id, file, io.Discard); err == nil {
 		t.Error("a file was read that no holder has")
 	}
-	if h, err := s.Check(t.Context(), vault.CheckOptions{Trees: true}); len(h.Broken) != 1 || h.Chunks != 0 {
+	if h, err := check.Run(t.Context(), s, check.Options{Trees: true}); len(h.Broken) != 1 || h.Chunks != 0 {
 		t.Errorf("check has looked up %d chunks, and cannot walk %q (%v)", h.Chunks, h.Broken, err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry/compact"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/local"
@@ -85,7 +86,7 @@ func TestTheRefusedShopDeletesAndCompactsUntilItsBackupsWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, err := plan.Run(t.Context(), s, vault.Backup{})
+	old, err := plan.Run(t.Context(), s, backuprun.Backup{})
 	if err != nil || len(old) != 1 {
 		t.Fatalf("compaction replaces %v: %v", old, err)
 	}

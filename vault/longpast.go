@@ -17,9 +17,9 @@ func (c CreateOptions) longPast() ledger.Raw {
 	return c.LongPast.Encode()
 }
 
-// holdLongPast makes the hold that is due for the source of a new snapshot. A failure is only a warning: the backup
+// HoldLongPast makes the hold that is due for the source of a new snapshot. A failure is only a warning: the backup
 // is stored, keep rules spare the state, and status reports it.
-func (s *Session) holdLongPast(ctx context.Context, made history.Link) {
+func (s *Session) HoldLongPast(ctx context.Context, made history.Link) {
 	if !made.MayBeBackup() {
 		return
 	}

@@ -16,7 +16,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/snapshot/retention"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/forget"
@@ -63,7 +63,7 @@ func (s lossShop) waits(before ...string) {
 	s.T.Helper()
 	for _, m := range []*clienttest.Merchant{s.Merchant, s.owner} {
 		session := m.Synced()
-		losses, err := session.Losses(s.T.Context())
+		losses, err := backuprun.Losses(s.T.Context(), session)
 		s.check(err)
 		s.check(session.Close())
 		losses = slices.DeleteFunc(losses, func(l catalog.Loss) bool { return !l.Kept })
@@ -91,13 +91,13 @@ func (s lossShop) kept() (ids []string) {
 	return ids
 }
 
-func (s lossShop) decide(m *clienttest.Merchant, id string, d vault.LossDecision) {
+func (s lossShop) decide(m *clienttest.Merchant, id string, d backuprun.LossDecision) {
 	s.T.Helper()
 	session := m.ReadyToCarry()
 	defer session.Close()
 	snap, err := session.Catalog.Resolve(s.T.Context(), id, catalog.Filter{})
 	s.check(err)
-	_, err = session.DecideLosses(s.T.Context(), snap.Link, d)
+	_, err = backuprun.DecideLosses(s.T.Context(), session, snap.Link, d)
 	s.check(err)
 }
 
@@ -113,15 +113,15 @@ func TestASuddenLossWaitsForAPerson(t *testing.T) {
 	forgetAll()
 	s.night("encrypted again")
 	s.waits(good, junk)
-	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true})
 	s.waits(junk)
-	s.decide(s.Merchant, junk, vault.LossDecision{Accept: true})
+	s.decide(s.Merchant, junk, backuprun.LossDecision{Accept: true})
 	newest := s.night("as was taught")
 	s.waits()
-	s.decide(s.Merchant, good, vault.LossDecision{})
+	s.decide(s.Merchant, good, backuprun.LossDecision{})
 	s.night("once more")
 	s.waits(newest)
-	s.decide(s.Merchant, good, vault.LossDecision{Accept: true, Always: true})
+	s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true, Always: true})
 	s.night(strings.Repeat("large", 100))
 	s.night("small")
 	s.waits()
@@ -139,9 +139,9 @@ func TestTheLossOfAnEmptiedPathEndsOnlyWithItsFiles(t *testing.T) {
 	s.night("")
 	junk := s.night("junk")
 	s.waits(good)
-	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true})
 	s.night("")
-	s.decide(s.Merchant, junk, vault.LossDecision{Accept: true})
+	s.decide(s.Merchant, junk, backuprun.LossDecision{Accept: true})
 	if r := s.Backup(s.dir); r.Outcome().Alarms() || len(r.Snapshot.Losses) > 0 {
 		t.Errorf("after accepting, the backup ends as %s with %+v", r.Outcome(), r.Snapshot.Losses)
 	}
@@ -156,7 +156,7 @@ func TestAcceptingOneEmptiedPathAllowsNoOther(t *testing.T) {
 	good := s.Backup(s.dir, other.dir).ID()
 	s.check(os.Remove(filepath.Join(s.dir, "file")))
 	s.Backup(s.dir, other.dir)
-	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true})
 	s.check(os.Remove(filepath.Join(other.dir, "file")))
 	for range 2 {
 		if got := s.Backup(s.dir, other.dir).Snapshot; !slices.Equal(catalog.Texts(got.Emptied), []string{other.dir}) || len(got.Losses) != 1 {
@@ -168,7 +168,7 @@ func TestAcceptingOneEmptiedPathAllowsNoOther(t *testing.T) {
 func TestAnAnswerAboutOnePathLeavesTheOtherGuarded(t *testing.T) {
 	s := newLossShop(t)
 	dirs := []string{s.dir, t.TempDir()}
-	night := func(size int) vault.Result {
+	night := func(size int) backuprun.Result {
 		for _, dir := range dirs {
 			s.check(os.WriteFile(filepath.Join(dir, "dump"), make([]byte, size), 0o600))
 		}
@@ -176,7 +176,7 @@ func TestAnAnswerAboutOnePathLeavesTheOtherGuarded(t *testing.T) {
 	}
 	good := night(500_000).ID()
 	first := night(50_000).Snapshot.Losses[0]
-	s.decide(s.Merchant, good, vault.LossDecision{Accept: true, Always: true, Only: first.ID()})
+	s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true, Always: true, Only: first.ID()})
 	open := night(5_000).Snapshot.Losses
 	if len(open) != 2 || bytes.Equal(open[0].Path, first.Path) || bytes.Equal(open[1].Path, first.Path) {
 		t.Errorf("%s is always accepted, and the losses are %+v", first.Path, open)
@@ -187,7 +187,7 @@ func TestADeviceThatMayNotReadNoticesALoss(t *testing.T) {
 	s := newLossShop(t)
 	s.Merchant = s.owner.Joined("till", devices.NewDevice{Rights: ledger.Append})
 	dump := func(size int) string {
-		r, err := runBackup(s.Merchant, t.Context(), vault.Backup{Name: "db.sql", Stream: bytes.NewReader(make([]byte, size))}, nil)
+		r, err := runBackup(s.Merchant, t.Context(), backuprun.Backup{Name: "db.sql", Stream: bytes.NewReader(make([]byte, size))}, nil)
 		s.check(err)
 		return r.ID()
 	}
@@ -196,12 +196,12 @@ func TestADeviceThatMayNotReadNoticesALoss(t *testing.T) {
 	dump(10_000)
 	again := dump(100_000)
 	s.waits(good)
-	s.decide(s.owner, good, vault.LossDecision{Accept: true}) // which the till does not learn
+	s.decide(s.owner, good, backuprun.LossDecision{Accept: true}) // which the till does not learn
 	last := dump(10_000)
 	if !slices.Contains(s.kept(), again) {
 		t.Error("an accepted loss has hidden the next")
 	}
-	s.decide(s.Merchant, last, vault.LossDecision{Accept: true})
+	s.decide(s.Merchant, last, backuprun.LossDecision{Accept: true})
 	s.waits()
 }
 
@@ -241,7 +241,7 @@ func (s lossShop) tells(before ...string) []catalog.Loss {
 	s.T.Helper()
 	session := s.owner.Synced()
 	defer session.Close()
-	losses, err := session.Losses(s.T.Context())
+	losses, err := backuprun.Losses(s.T.Context(), session)
 	s.check(err)
 	if !slices.EqualFunc(losses, before, func(l catalog.Loss, id string) bool { return l.Last.ID() == id && l.Kept }) {
 		s.T.Fatalf("%d losses, want those after %q: %+v", len(losses), before, losses)
@@ -271,7 +271,7 @@ func TestALossBetweenTwoDevicesOfOneMachineIsTold(t *testing.T) {
 					t.Error("the policy lets go of the snapshot before the loss")
 				}
 			}
-			s.decide(next.Merchant, newest, vault.LossDecision{Accept: true})
+			s.decide(next.Merchant, newest, backuprun.LossDecision{Accept: true})
 			s.tells()
 		})
 	}
@@ -285,7 +285,7 @@ func TestAnotherMachineIsNoPredecessor(t *testing.T) {
 		for i := range 20 {
 			s.check(os.WriteFile(filepath.Join(s.dir, fmt.Sprint(i)), fmt.Append(nil, host, i), 0o600))
 		}
-		_, err := runBackup(s.Merchant, t.Context(), vault.Backup{Paths: []string{s.dir}, Host: host}, nil)
+		_, err := runBackup(s.Merchant, t.Context(), backuprun.Backup{Paths: []string{s.dir}, Host: host}, nil)
 		s.check(err)
 	}
 	s.tells()
@@ -345,6 +345,6 @@ func TestOneMissingFileKeepsALossOpen(t *testing.T) {
 	s.waits(good)
 	keepFrom(0)
 	s.tells()
-	s.decide(s.Merchant, good, vault.LossDecision{Accept: true}) // which lets the kept snapshot go
+	s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true}) // which lets the kept snapshot go
 	s.waits()
 }

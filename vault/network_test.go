@@ -25,7 +25,9 @@ import (
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
@@ -207,11 +209,11 @@ func TestStreamAndObject(t *testing.T) {
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.Backup(t.Context(), vault.Backup{Name: "dump.sql", Stream: bytes.NewReader(data), Program: "test"})
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "dump.sql", Stream: bytes.NewReader(data), Program: "test"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := s.Backup(t.Context(), vault.Backup{Name: "x", Stream: bytes.NewReader(data), Object: true, Program: "test"})
+	o, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "x", Stream: bytes.NewReader(data), Object: true, Program: "test"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -271,7 +273,7 @@ func TestBrokenStream(t *testing.T) {
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Backup(t.Context(), vault.Backup{Name: "x", Stream: &failing{3 << 20}, Program: "test"}); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "x", Stream: &failing{3 << 20}, Program: "test"}); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a broken stream: %v", err)
 	}
 	if _, err := s.Sync(t.Context()); err != nil {
@@ -280,7 +282,7 @@ func TestBrokenStream(t *testing.T) {
 	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{Objects: true}); err != nil || len(all) != 0 {
 		t.Errorf("%d snapshots after a broken stream, %v", len(all), err)
 	}
-	if _, err := s.Backup(t.Context(), vault.Backup{Name: "x", Stream: strings.NewReader("whole"), Program: "test"}); err != nil {
+	if _, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "x", Stream: strings.NewReader("whole"), Program: "test"}); err != nil {
 		t.Errorf("the next run: %v", err)
 	}
 }
@@ -301,7 +303,7 @@ func TestCheckAndStatus(t *testing.T) {
 }
 
 // checkAfterDamage checks a healthy vault, and again after one of its four nodes was corrupted and one wiped.
-func checkAfterDamage(t *testing.T) vault.Health {
+func checkAfterDamage(t *testing.T) check.Health {
 	// Stewards are held back. No setting does that to a node that mends its own shards.
 	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *nodeconfig.Config) { c.RepairRate = 1 }})
 	m := clienttest.CreateVault(t, n)
@@ -310,7 +312,7 @@ func checkAfterDamage(t *testing.T) vault.Health {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1, Trees: true})
+	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -323,7 +325,7 @@ func checkAfterDamage(t *testing.T) vault.Health {
 	if _, err := n.Break(t.Context(), testnet.Wipe, "node-3"); err != nil {
 		t.Fatal(err)
 	}
-	h, err = s.Check(t.Context(), vault.CheckOptions{ReadData: 1})
+	h, err = check.Run(t.Context(), s, check.Options{ReadData: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -344,7 +346,7 @@ func TestTooFewNodes(t *testing.T) {
 	s := m.Open()
 	_, err := s.Begin(t.Context())
 	if err == nil {
-		_, err = s.Backup(t.Context(), vault.Backup{Paths: []string{makeTree(t, 5)}, Program: "test"})
+		_, err = backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{makeTree(t, 5)}, Program: "test"})
 	}
 	if !errors.Is(err, poll.ErrTooFewNodes) || !strings.HasSuffix(err.Error(), "store data: 1") {
 		t.Errorf("2 of 4 nodes: %v", err)

@@ -15,7 +15,7 @@ import (
 	"holdfast/node/nodeconfig"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/replica"
@@ -83,7 +83,7 @@ func TestExpiredDeviceGivesNoVerdict(t *testing.T) {
 	if _, err := s.WhatIf(t.Context(), nil); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("what if: %v", err)
 	}
-	if _, err := s.Check(t.Context(), vault.CheckOptions{}); !errors.Is(err, replica.ErrNoRight) {
+	if _, err := check.Run(t.Context(), s, check.Options{}); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("check: %v", err)
 	}
 }

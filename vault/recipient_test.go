@@ -15,10 +15,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
+	"holdfast/vault/sessiontest"
 )
 
 // rotateWarned rotates the vault's key, and reports whether the owner was warned of a foreign one.
@@ -64,13 +66,13 @@ func TestForeignRecipient(t *testing.T) {
 		return m.Kit.Entropy.Identity(c.Salt[:], uint64(c.Identity))
 	}
 	var content []byte
-	backup := func() vault.Result {
+	backup := func() backuprun.Result {
 		s := host.Open()
 		defer s.Close()
 		if _, err := s.Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		r, err := s.Backup(t.Context(), vault.Backup{Name: "f", Stream: bytes.NewReader(content), Program: "test"})
+		r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "f", Stream: bytes.NewReader(content), Program: "test"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -172,7 +174,7 @@ func TestEnrolmentOvertakenByRotation(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, device := m.Open(), p.Device.Public()
-	if _, err := s.CertifyChange(t, m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
+	if _, err := sessiontest.CertifyChange(t, s, m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Charters.EnrolSealed(t.Context(), m.Kit.Entropy, s.History.SignedGrants[device], s.History.Grants[device]); err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
 
@@ -41,7 +41,7 @@ func TestOtherPathsEachNight(t *testing.T) {
 		{"their folder, and one more", []string{filepath.Join(dir, "shop"), filepath.Join(dir, "new")}, 4},
 	} {
 		counted := &snapshot.Counters{}
-		r, err := runBackup(m, t.Context(), vault.Backup{Paths: night.paths, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil)
+		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: night.paths, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil)
 		if err != nil {
 			t.Fatal(night.name, err)
 		}

@@ -16,6 +16,7 @@ import (
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/replica/history"
+	"holdfast/vault/sessiontest"
 )
 
 // A reader is revoked, and the key not changed yet, or not given to the other readers. A machine that only
@@ -38,7 +39,7 @@ func repeatRevoke(t *testing.T, rotated bool) {
 		_, err = s.Append(t.Context(), m.Kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, body)
 	}
 	if s.Flush(); err == nil && rotated {
-		err = s.KeepUntold(t, m.Kit.Entropy, charters.Change{Rotate: true})
+		err = sessiontest.KeepUntold(t, s, m.Kit.Entropy, charters.Change{Rotate: true})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"holdfast/node/policy"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/local"
 )
@@ -46,14 +47,14 @@ func createCoded(t testing.TB, n *testnet.Network, code erasure.Code) *clienttes
 }
 
 // healthOf asks every node for every shard.
-func healthOf(m *clienttest.Merchant, part float64) vault.Health {
+func healthOf(m *clienttest.Merchant, part float64) check.Health {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
 	if _, err := s.Sync(m.T.Context()); err != nil {
 		m.T.Fatal(err)
 	}
-	h, err := s.Check(m.T.Context(), vault.CheckOptions{ReadData: part})
+	h, err := check.Run(m.T.Context(), s, check.Options{ReadData: part})
 	if err != nil {
 		m.T.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func healthOf(m *clienttest.Merchant, part float64) vault.Health {
 // wantWhole waits until every shard of every segment is there.
 func wantWhole(m *clienttest.Merchant) {
 	m.T.Helper()
-	var last vault.Health
+	var last check.Health
 	deadline := time.Now().Add(3 * time.Minute)
 	for last = healthOf(m, 0); last.Present < last.Shards+last.Unplaced; last = healthOf(m, 0) {
 		if time.Now().After(deadline) {

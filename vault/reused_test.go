@@ -16,6 +16,7 @@ import (
 	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/holders"
@@ -39,7 +40,7 @@ func TestMarginOfReusedSegments(t *testing.T) {
 	}
 	tree := makeTree(t, 8)
 	m.Backup(tree)
-	if r := m.Backup(tree); r.Outcome() != vault.OutcomeDone || r.Durability.MinShards != 5 {
+	if r := m.Backup(tree); r.Outcome() != backuprun.OutcomeDone || r.Durability.MinShards != 5 {
 		t.Fatalf("all holders are up: %s, %+v", r.Outcome(), r.Durability)
 	}
 	s := m.Open()
@@ -56,7 +57,7 @@ func TestMarginOfReusedSegments(t *testing.T) {
 		}
 	}
 	s.Close()
-	if r := m.Backup(tree); r.Outcome() != vault.OutcomeThin || r.Durability.MinShards != 3 {
+	if r := m.Backup(tree); r.Outcome() != backuprun.OutcomeThin || r.Durability.MinShards != 3 {
 		t.Errorf("2 of 5 holders are gone, and 2 operators must be able to fail: %s, %+v", r.Outcome(), r.Durability)
 	}
 }
@@ -75,8 +76,8 @@ func TestFailedHoldersGiveNoMargin(t *testing.T) {
 	for _, member := range s.Charter().Members[:2] {
 		s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Lost: true, Failed: true})
 	}
-	r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{tree}, Program: "test"})
-	if err != nil || r.Outcome() != vault.OutcomeThin {
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
+	if err != nil || r.Outcome() != backuprun.OutcomeThin {
 		t.Errorf("2 of 4 holders have failed: %s, %+v, %v", r.Outcome(), r.Durability, err)
 	}
 }
@@ -106,7 +107,7 @@ func TestMarginAfterOperatorsHaveJoined(t *testing.T) {
 	approveChange(m, out.Request, keys[0])
 	approveChange(m, out.Request, keys[1])
 	mustChange(m, charters.Change{Request: out.Request})
-	agree := func(want vault.Outcome) {
+	agree := func(want backuprun.Outcome) {
 		t.Helper()
 		r, s := m.Backup(tree), m.Open()
 		defer s.Close()
@@ -122,11 +123,11 @@ func TestMarginAfterOperatorsHaveJoined(t *testing.T) {
 			t.Errorf("%s, want %s: %+v; the status is %s, and %d more operators may fail", r.Outcome(), want, r.Durability, verdict, st.Withstands)
 		}
 	}
-	agree(vault.OutcomeDone)
+	agree(backuprun.OutcomeDone)
 	if _, err := n.Break(t.Context(), testnet.Kill, "operator="+first.Name); err != nil {
 		t.Fatal(err)
 	}
-	agree(vault.OutcomeThin)
+	agree(backuprun.OutcomeThin)
 }
 
 // Three of four holders lose their shards and go on serving. They admit the loss, so no audit fails, and
@@ -173,8 +174,8 @@ func TestMarginWithLackingHolders(t *testing.T) {
 		for _, member := range s.Charter().Members[:lacking] {
 			s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Weight: ledger.FullWeight, Lacks: true})
 		}
-		r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{tree}, Program: "test"})
-		if err != nil || r.Outcome() != vault.OutcomeDone || r.Durability.MinShards != want || r.Segments > 1 {
+		r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
+		if err != nil || r.Outcome() != backuprun.OutcomeDone || r.Durability.MinShards != want || r.Segments > 1 {
 			t.Errorf("%d lack other shards: %s, %d new segments, %+v, %v", lacking, r.Outcome(), r.Segments, r.Durability, err)
 		}
 		s.Close()
@@ -202,7 +203,7 @@ func TestMarginWithPausedHolders(t *testing.T) {
 		}
 	}
 	s.Close()
-	if r := m.Backup(tree); r.Outcome() != vault.OutcomeThin || r.Durability.MinShards != 3 {
+	if r := m.Backup(tree); r.Outcome() != backuprun.OutcomeThin || r.Durability.MinShards != 3 {
 		t.Errorf("2 of 5 holders have no disk, and 2 operators must be able to fail: %s, %+v", r.Outcome(), r.Durability)
 	}
 }

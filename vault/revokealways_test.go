@@ -12,6 +12,7 @@ import (
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/replica"
+	"holdfast/vault/sessiontest"
 )
 
 // TestRevokeFrozen: a change that was interrupted keeps no device in.
@@ -22,7 +23,7 @@ func TestRevokeFrozen(t *testing.T) {
 	gone := m.Joined("gone", devices.NewDevice{Rights: ledger.Read})
 	s := m.Open()
 	defer s.Close()
-	if err := s.FreezeFor(t.Context(), m.Kit.Entropy, charters.Change{Renew: true}); err != nil {
+	if err := sessiontest.FreezeFor(t.Context(), s, m.Kit.Entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
 	if r, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "gone"); err != nil || !r.Rotated {

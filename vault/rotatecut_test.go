@@ -21,6 +21,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/poll"
+	"holdfast/vault/sessiontest"
 )
 
 // opensNewData reports whether a machine's profile has the identity that a charter seals to.
@@ -74,12 +75,12 @@ func TestRevokeAfterUnfinishedRenewal(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := m.Open()
-	if err := s.KeepUntold(t, m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
+	if err := sessiontest.KeepUntold(t, s, m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
 	s = m.Synced()
-	sealed := s.OfferKeysToOne(t, m.Kit.Entropy, p.Device.Public())
+	sealed := sessiontest.OfferKeysToOne(t, s, m.Kit.Entropy, p.Device.Public())
 	_, leaked, err := local.OpenKeys(sealed, p.Index)
 	if err != nil {
 		t.Fatal(err)

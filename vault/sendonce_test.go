@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -22,7 +22,7 @@ func TestBackupSendsOnce(t *testing.T) {
 	n := clienttest.StartNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *nodeconfig.Config) { c.BuildShards = true }})
 	m, tree := clienttest.CreateVault(t, n), t.TempDir()
 	// backup stores a new file, and calls during once the first row is placed.
-	backup := func(mode local.SendOnce, during func(die func())) (r vault.Result, sent int64, err error) {
+	backup := func(mode local.SendOnce, during func(die func())) (r backuprun.Result, sent int64, err error) {
 		clienttest.WriteRandom(t, filepath.Join(tree, "file"), size)
 		s := m.ReadyToCarry()
 		defer s.Close()
@@ -33,7 +33,7 @@ func TestBackupSendsOnce(t *testing.T) {
 		go func() {
 			defer close(done)
 			defer die()
-			r, err = s.Backup(ctx, vault.Backup{Paths: []string{tree}, Force: true, Count: count})
+			r, err = backuprun.Run(ctx, s, backuprun.Backup{Paths: []string{tree}, Force: true, Count: count})
 		}()
 		clienttest.Eventually(t, "a row is placed", func() bool { return count.Placed.Load() > 0 || ctx.Err() != nil })
 		during(die)

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/devices"
 )
 
@@ -38,7 +38,7 @@ func (s settingsShop) fill(folder, content string, count int) (paths []string) {
 	return paths
 }
 
-func (s settingsShop) run(b vault.Backup) vault.Result {
+func (s settingsShop) run(b backuprun.Backup) backuprun.Result {
 	s.T.Helper()
 	if len(b.Tags) == 0 {
 		b.Tags = []string{"job:" + s.job}
@@ -48,23 +48,25 @@ func (s settingsShop) run(b vault.Backup) vault.Result {
 	return r
 }
 
-func (s settingsShop) paths(names ...string) vault.Backup { return vault.Backup{Paths: s.at(names...)} }
+func (s settingsShop) paths(names ...string) backuprun.Backup {
+	return backuprun.Backup{Paths: s.at(names...)}
+}
 
-func listOf(paths ...[]string) vault.Backup {
+func listOf(paths ...[]string) backuprun.Backup {
 	all := slices.Concat(paths...)
-	return vault.Backup{Paths: all, Archive: snapshot.ArchiveOptions{Listed: all}}
+	return backuprun.Backup{Paths: all, Archive: snapshot.ArchiveOptions{Listed: all}}
 }
 
 // settingsChanges each return a job before and after a change. Both back up shop/orders.
-func settingsChanges() map[string]func(s settingsShop, orders, cache []string) (before, after vault.Backup) {
-	type pair = func(settingsShop, []string, []string) (vault.Backup, vault.Backup)
+func settingsChanges() map[string]func(s settingsShop, orders, cache []string) (before, after backuprun.Backup) {
+	type pair = func(settingsShop, []string, []string) (backuprun.Backup, backuprun.Backup)
 	paths := func(before, after []string) pair {
-		return func(s settingsShop, _, _ []string) (vault.Backup, vault.Backup) {
+		return func(s settingsShop, _, _ []string) (backuprun.Backup, backuprun.Backup) {
 			return s.paths(before...), s.paths(after...)
 		}
 	}
-	change := func(edit func(settingsShop, *vault.Backup)) pair {
-		return func(s settingsShop, _, _ []string) (vault.Backup, vault.Backup) {
+	change := func(edit func(settingsShop, *backuprun.Backup)) pair {
+		return func(s settingsShop, _, _ []string) (backuprun.Backup, backuprun.Backup) {
 			after := s.paths("shop")
 			edit(s, &after)
 			s.check(os.RemoveAll(s.at("shop/cache")[0])) // so that the orders are most of the path
@@ -72,8 +74,8 @@ func settingsChanges() map[string]func(s settingsShop, orders, cache []string) (
 		}
 	}
 	rules := func(o func(settingsShop) snapshot.ArchiveOptions) pair {
-		return func(s settingsShop, _, _ []string) (vault.Backup, vault.Backup) {
-			return s.paths("shop"), vault.Backup{Paths: s.at("shop"), Archive: o(s)}
+		return func(s settingsShop, _, _ []string) (backuprun.Backup, backuprun.Backup) {
+			return s.paths("shop"), backuprun.Backup{Paths: s.at("shop"), Archive: o(s)}
 		}
 	}
 	return map[string]pair{
@@ -82,8 +84,8 @@ func settingsChanges() map[string]func(s settingsShop, orders, cache []string) (
 		"a wider path":    paths([]string{"shop/orders"}, []string{"."}),
 		"a narrower path": paths([]string{"."}, []string{"shop/orders"}),
 		"an inner path":   paths([]string{"shop"}, []string{"shop", "shop/cache"}),
-		"another host":    change(func(_ settingsShop, b *vault.Backup) { b.Host = "elsewhere" }),
-		"another name and path": change(func(s settingsShop, b *vault.Backup) {
+		"another host":    change(func(_ settingsShop, b *backuprun.Backup) { b.Host = "elsewhere" }),
+		"another name and path": change(func(s settingsShop, b *backuprun.Backup) {
 			b.Tags, b.Paths = []string{"job:new-" + s.job}, s.at("shop", "photos")
 		}),
 		"a pattern": rules(func(s settingsShop) snapshot.ArchiveOptions {
@@ -94,10 +96,10 @@ func settingsChanges() map[string]func(s settingsShop, orders, cache []string) (
 		"a marker": rules(func(settingsShop) snapshot.ArchiveOptions {
 			return snapshot.ArchiveOptions{ExcludeIfPresent: []string{"39"}}
 		}),
-		"a shorter list": func(_ settingsShop, orders, cache []string) (vault.Backup, vault.Backup) {
+		"a shorter list": func(_ settingsShop, orders, cache []string) (backuprun.Backup, backuprun.Backup) {
 			return listOf(orders, cache), listOf(orders, cache[:1])
 		},
-		"a folder in place of a list": func(s settingsShop, orders, _ []string) (vault.Backup, vault.Backup) {
+		"a folder in place of a list": func(s settingsShop, orders, _ []string) (backuprun.Backup, backuprun.Backup) {
 			return listOf(orders), s.paths("shop")
 		},
 	}
@@ -141,7 +143,7 @@ func TestWhatGoesWithAChangeOfSettingsIsMissed(t *testing.T) {
 	next := func(job string) settingsShop {
 		return settingsShop{lossShop{shop.Merchant, shop.owner, t.TempDir()}, job}
 	}
-	expect := func(what, good string, r vault.Result) {
+	expect := func(what, good string, r backuprun.Result) {
 		t.Helper()
 		if got := r.Snapshot.Losses; len(got) != 1 || got[0].Before != good {
 			t.Errorf("%s: the losses are %+v", what, got)
@@ -168,8 +170,8 @@ func TestWhatGoesWithAChangeOfSettingsIsMissed(t *testing.T) {
 	expect("files that find no longer lists", good, s.run(listOf(found[:2])))
 
 	s = next("dump")
-	good = s.run(vault.Backup{Name: "db.sql", Stream: bytes.NewReader(make([]byte, 90_000))}).ID()
-	expect("a renamed dump", good, s.run(vault.Backup{Name: "shop.sql", Stream: bytes.NewReader(make([]byte, 900))}))
+	good = s.run(backuprun.Backup{Name: "db.sql", Stream: bytes.NewReader(make([]byte, 90_000))}).ID()
+	expect("a renamed dump", good, s.run(backuprun.Backup{Name: "shop.sql", Stream: bytes.NewReader(make([]byte, 900))}))
 
 	s = next("needle")
 	s.fill("cache", "good", 3000)
@@ -189,18 +191,18 @@ func TestWhatGoesWithAChangeOfSettingsIsMissed(t *testing.T) {
 
 func TestAJobKeepsItsAnswersOnlyForTheSamePath(t *testing.T) {
 	s := settingsShop{newLossShop(t), "shop"}
-	night := func(content string, paths ...string) vault.Result {
+	night := func(content string, paths ...string) backuprun.Result {
 		s.fill("scratch", content, 20)
 		s.fill("orders", content, 20)
 		return s.run(s.paths(paths...))
 	}
 	first := night("a", "scratch").ID()
-	s.decide(s.Merchant, first, vault.LossDecision{Accept: true, Always: true})
+	s.decide(s.Merchant, first, backuprun.LossDecision{Accept: true, Always: true})
 	night("b", "scratch", "orders")
 	if got := night("c", "scratch", "orders").Snapshot.Losses; len(got) != 1 || string(got[0].Path) != s.at("orders")[0] {
 		t.Fatalf("the losses are %+v", got)
 	}
-	s.decide(s.Merchant, first, vault.LossDecision{})
+	s.decide(s.Merchant, first, backuprun.LossDecision{})
 	isOfScratch := func(l snapshot.Loss) bool { return string(l.Path) == s.at("scratch")[0] }
 	if got := night("d", "scratch", "orders").Snapshot.Losses; !slices.ContainsFunc(got, isOfScratch) {
 		t.Errorf("after the answer was taken back, the losses are %+v", got)

@@ -16,7 +16,7 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/replica/poll"
 )
@@ -70,7 +70,7 @@ func (s slowQuestions) Reset() {
 }
 
 // backupSlowly makes a backup over such a line.
-func backupSlowly(m *clienttest.Merchant, tree string, takes time.Duration) vault.Result {
+func backupSlowly(m *clienttest.Merchant, tree string, takes time.Duration) backuprun.Result {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
@@ -79,7 +79,7 @@ func backupSlowly(m *clienttest.Merchant, tree string, takes time.Duration) vaul
 	}
 	s.ShardClient.Close()
 	s.ShardClient = shardrpc.NewClient(slowToAsk{rpc.Over[p2p.Stream](s.Host), takes}, shardrpc.Limits{})
-	r, err := s.Backup(m.T.Context(), vault.Backup{Paths: []string{tree}, Program: "test"})
+	r, err := backuprun.Run(m.T.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
 	if err != nil {
 		m.T.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestSlowLineCostsNoMargin(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	m, tree := createCoded(t, clienttest.NewNetwork(t, 4, 4), mustCode(t, "2/4")), makeTree(t, 15)
 	m.Backup(tree)
-	if r := backupSlowly(m, tree, poll.AskLimit+time.Second); r.Outcome() != vault.OutcomeDone || r.Segments > 1 {
+	if r := backupSlowly(m, tree, poll.AskLimit+time.Second); r.Outcome() != backuprun.OutcomeDone || r.Segments > 1 {
 		t.Errorf("%s, %d new segments, %+v", r.Outcome(), r.Segments, r.Durability)
 	}
 }

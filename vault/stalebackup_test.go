@@ -20,6 +20,7 @@ import (
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/replica/poll"
+	"holdfast/vault/sessiontest"
 )
 
 // The key was changed to shut a stolen reader out. A device that has not heard of that reaches enough holders,
@@ -69,7 +70,7 @@ func revokeUnseen(m *clienttest.Merchant, members []ledger.Member) {
 func rotateUntold(m *clienttest.Merchant, members []ledger.Member) {
 	s := m.Open()
 	defer s.Close()
-	if err := s.KeepUntold(m.T.(*testing.T), m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
+	if err := sessiontest.KeepUntold(m.T.(*testing.T), s, m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
 		m.T.Fatal(err)
 	}
 	killMembers(m, members[s.Charter().Quorum()-1:]...)

@@ -19,6 +19,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/poll"
+	"holdfast/vault/sessiontest"
 )
 
 // Readers are given a new key by a machine that has not seen all of the owner's lane. A device that has
@@ -36,7 +37,7 @@ func TestStaleRenewalDisclosesNoKey(t *testing.T) {
 	}
 	desk.Synced().Close()
 	s := m.Open()
-	if err := s.KeepUntold(t, words, charters.Change{Rotate: true}); err != nil {
+	if err := sessiontest.KeepUntold(t, s, words, charters.Change{Rotate: true}); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()

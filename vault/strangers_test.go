@@ -9,8 +9,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
+	"holdfast/vault/sessiontest"
 )
 
 // A merchant who has found its operators once dials them and no stranger. An operator that is slow to answer
@@ -44,9 +45,9 @@ func meetsOnlyItsOwn(t *testing.T, n *testnet.Network) bool {
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{makeTree(t, 52)}, Program: "test"}); err != nil || !r.Complete() {
+	if r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{makeTree(t, 52)}, Program: "test"}); err != nil || !r.Complete() {
 		t.Fatal(err)
 	}
-	met := s.Met()
+	met := sessiontest.Met(s)
 	return len(met) == len(own) && !slices.ContainsFunc(own, func(o ident.PublicKey) bool { return !met[o] })
 }

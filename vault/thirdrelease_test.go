@@ -28,6 +28,7 @@ import (
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/local"
 )
@@ -194,7 +195,7 @@ func (o old) wantHeldSnapshot(s *vault.Session) {
 	if ofSnapshot != newYear(2031) || ofCommits < newYear(2030) {
 		o.t.Errorf("the snapshot is held until %v, and the commits until %v", time.UnixMilli(ofSnapshot), time.UnixMilli(ofCommits))
 	}
-	h, err := s.Check(o.t.Context(), vault.CheckOptions{ReadData: 1, Trees: true})
+	h, err := check.Run(o.t.Context(), s, check.Options{ReadData: 1, Trees: true})
 	if err != nil || h.BucketErr != nil || h.Buckets == 0 || h.Missing > 0 || len(h.Lost)+len(h.Bad)+len(h.Broken)+len(h.Closed) > 0 {
 		o.t.Errorf("check: %+v, %v", h, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
@@ -40,7 +41,7 @@ func TestTogether(t *testing.T) {
 			if _, err := s.Begin(t.Context()); err != nil {
 				return err
 			}
-			r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{trees[i]}, Program: "test"})
+			r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{trees[i]}, Program: "test"})
 			if err != nil {
 				return err
 			}

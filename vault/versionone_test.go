@@ -16,6 +16,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
@@ -169,7 +170,7 @@ func TestVersionOne(t *testing.T) {
 		if _, err := s.Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{filepath.Join(o.dir, "source")}, Program: "test"})
+		r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{filepath.Join(o.dir, "source")}, Program: "test"})
 		if st := r.Snapshot.Stats; machine == "machine-1" && st.Added >= st.Bytes {
 			t.Errorf("%d of %d bytes added: nothing that version 1 stored was reused", st.Added, st.Bytes)
 		}

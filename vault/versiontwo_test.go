@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/guardian"
@@ -60,7 +61,7 @@ func TestVersionTwoUpgrades(t *testing.T) {
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{filepath.Join(o.dir, "source")}, Program: "test"})
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{filepath.Join(o.dir, "source")}, Program: "test"})
 	if st := r.Snapshot.Stats; err != nil || !r.Complete() || st.Added >= st.Bytes {
 		t.Errorf("backup: %v, complete %v, %d of %d bytes added", err, r.Complete(), st.Added, st.Bytes)
 	}

@@ -13,6 +13,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/snapshot/database"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 )
@@ -20,7 +21,7 @@ import (
 // Request says what to back up. With only its paths or its stream, it has the safe defaults.
 type Request struct {
 	// Backup has the sources, the caller's own exclusions, and what follows the progress. Run fills in the rest.
-	vault.Backup
+	backuprun.Backup
 
 	PlainSQLite bool     // SQLite databases are read like any other file
 	WithoutDump []string // databases at or below these paths may be torn, and the backup still succeeds
@@ -33,7 +34,7 @@ type Request struct {
 
 // Result describes a snapshot that is stored. Its Outcome says whether the backup is a success.
 type Result struct {
-	vault.Result
+	backuprun.Result
 	// NewKeys are those of Notes.Keys that no earlier backup of this vault has left out, as far as this machine knows.
 	NewKeys []string
 	// Undumped are the running servers whose files the snapshot has, and that no job dumps. They need not be torn.
@@ -72,7 +73,7 @@ func Run(ctx context.Context, s *vault.Session, req Request) (Result, error) {
 	b.Archive.AcceptTorn = dumps.Accepts
 
 	guard := req.carrySettings(s, &b)
-	stored, err := s.Backup(ctx, b)
+	stored, err := backuprun.Run(ctx, s, b)
 	if err != nil {
 		return Result{}, err
 	}
@@ -82,13 +83,13 @@ func Run(ctx context.Context, s *vault.Session, req Request) (Result, error) {
 }
 
 // DryRun is vault.DryRun with the rules of Run. The session may be nil.
-func DryRun(ctx context.Context, h local.Home, s *vault.Session, req Request) (vault.Result, error) {
-	return vault.DryRun(ctx, s, req.Selection(h, s))
+func DryRun(ctx context.Context, h local.Home, s *vault.Session, req Request) (backuprun.Result, error) {
+	return backuprun.DryRun(ctx, s, req.Selection(h, s))
 }
 
 // Selection returns the request's backup with all rules that decide which files it takes, for a walk that only counts
 // them. Without a session, no file is known to be the kit.
-func (req Request) Selection(h local.Home, s *vault.Session) vault.Backup {
+func (req Request) Selection(h local.Home, s *vault.Session) backuprun.Backup {
 	b := req.Backup
 	b.Archive.Home, b.Archive.Node = h.Dir, nodehost.DefaultDir()
 	b.Archive.Keys.Places = KeyPlaces(h)

@@ -3,6 +3,7 @@ package backup
 import (
 	"holdfast/recovery/resume"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/oldvault"
 )
 
@@ -14,7 +15,7 @@ type dumpGuard struct {
 }
 
 // carrySettings lets a backup carry this machine's settings, and guards its stream.
-func (req Request) carrySettings(s *vault.Session, b *vault.Backup) dumpGuard {
+func (req Request) carrySettings(s *vault.Session, b *backuprun.Backup) dumpGuard {
 	if b.Object { // it is no backup of this machine
 		return dumpGuard{}
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/offsite/remote"
 	"holdfast/recovery/download"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 	"holdfast/vault/oldvault"
 )
@@ -52,7 +53,7 @@ type Config struct {
 	// Lost is told of each item that cannot be carried.
 	Lost func(Item)
 	// Carrying runs the copy of the snapshots, so that it can show the progress.
-	Carrying func(context.Context, *vault.Session, func(vault.Backup) error) error
+	Carrying func(context.Context, *vault.Session, func(backuprun.Backup) error) error
 	// Fetching is given a count of the bytes that a long step has received. End is called after the step.
 	Fetching func(ctx context.Context, received func() int64) (end func())
 	// Step is told what the move does next.

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/linkguard"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
@@ -194,9 +195,9 @@ func (p *pass) carryPlan(ctx context.Context, plan *carry.Copy, to *vault.Sessio
 	if err := p.fitToRoom(ctx, plan, to); err != nil {
 		return err
 	}
-	run := func(b vault.Backup) error { return plan.Run(ctx, b, func(catalog.Snapshot, vault.Result) {}) }
+	run := func(b backuprun.Backup) error { return plan.Run(ctx, b, func(catalog.Snapshot, backuprun.Result) {}) }
 	if plan.NotStrict = p.from.notStrict; len(plan.Todo) == 0 {
-		err = run(vault.Backup{}) // it still passes on new holds
+		err = run(backuprun.Backup{}) // it still passes on new holds
 	} else {
 		p.Step(fmt.Sprintf("carrying snapshots and objects: %d", len(plan.Todo)))
 		err = p.Carrying(ctx, to, run)

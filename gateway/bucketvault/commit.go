@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/recovery/resume"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
@@ -50,13 +51,13 @@ func (v *Vault) adding(ctx context.Context, f func(*vault.Session) error) error 
 
 // Commit implements tablestore.Ledger.
 func (v *Vault) Commit(ctx context.Context, d tablestore.Draft) (c tablestore.Commit, err error) {
-	wanted := vault.BucketCommit{After: d.After, Nonce: d.Nonce, Needs: d.Needs, Manifest: d.Manifest, Aside: d.Aside, Program: v.cfg.Program}
+	wanted := backuprun.BucketCommit{After: d.After, Nonce: d.Nonce, Needs: d.Needs, Manifest: d.Manifest, Aside: d.Aside, Program: v.cfg.Program}
 	for _, closed := range d.Closed {
 		wanted.Closed = append(wanted.Closed, object.CommitSegment{CID: ident.SumDagCBOR(closed.Descriptor), Descriptor: closed.Descriptor, Nodes: closed.Nodes})
 	}
 	err = v.adding(ctx, func(s *vault.Session) error {
 		wanted.Settings, _, _ = resume.Book{Home: v.cfg.Home, Vault: v.cfg.Name}.Travelling() // doctor names what cannot be read
-		l, err := s.CommitBuckets(ctx, wanted)
+		l, err := backuprun.CommitBuckets(ctx, s, wanted)
 		if err != nil {
 			return err
 		}
@@ -68,9 +69,9 @@ func (v *Vault) Commit(ctx context.Context, d tablestore.Draft) (c tablestore.Co
 		return nil
 	})
 	switch {
-	case errors.Is(err, vault.ErrNotNewest):
+	case errors.Is(err, backuprun.ErrNotNewest):
 		err = tablestore.ErrOvertaken
-	case errors.Is(err, vault.ErrNeedsReleased):
+	case errors.Is(err, backuprun.ErrNeedsReleased):
 		err = fmt.Errorf("%w (%w)", tablestore.ErrReleased, err)
 	}
 	if err != nil {

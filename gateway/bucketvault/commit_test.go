@@ -19,6 +19,7 @@ import (
 	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/carry"
 	"holdfast/vault/carry/compact"
@@ -31,12 +32,12 @@ import (
 	"holdfast/vault/segments"
 )
 
-func (m *machine) backup(dir, text string) (r vault.Result) {
+func (m *machine) backup(dir, text string) (r backuprun.Result) {
 	m.t.Helper()
 	check(m.t, os.WriteFile(filepath.Join(dir, "file"), []byte(text), 0o600))
 	m.command(func(s *vault.Session) {
 		must(s.Begin(m.t.Context()))(m.t)
-		r = must(s.Backup(m.t.Context(), vault.Backup{Paths: []string{dir}}))(m.t)
+		r = must(backuprun.Run(m.t.Context(), s, backuprun.Backup{Paths: []string{dir}}))(m.t)
 	})
 	return r
 }
@@ -78,7 +79,7 @@ func TestCommitsAndBackupsShareALane(t *testing.T) {
 	})
 }
 
-func seesOnlyBackups(t *testing.T, s *vault.Session, first, second vault.Result) {
+func seesOnlyBackups(t *testing.T, s *vault.Session, first, second backuprun.Result) {
 	ctx := t.Context()
 	if all := must(s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true}))(t); len(all) != 2 {
 		t.Errorf("%d snapshots are listed", len(all))
@@ -158,7 +159,7 @@ func (g *gateway) awaitSeats(wanted func([]tablestore.Seat) bool) []tablestore.S
 
 func TestVersionOneThenUpgradeAndRotation(t *testing.T) {
 	m, ctx := newWorld(t, 4, func(c *vault.CreateOptions) { c.Version = ledger.CharterV1 }), t.Context()
-	if _, err := bucketvault.Open(ctx, m.config(true)); !errors.Is(err, vault.ErrNoBuckets) || !strings.Contains(err.Error(), "--upgrade") {
+	if _, err := bucketvault.Open(ctx, m.config(true)); !errors.Is(err, backuprun.ErrNoBuckets) || !strings.Contains(err.Error(), "--upgrade") {
 		t.Errorf("open: %v", err)
 	}
 	if _, err := m.tryJoin("gateway", ledger.Gateway); !errors.Is(err, devices.ErrNoGateways) {

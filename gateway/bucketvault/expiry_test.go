@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
@@ -107,7 +108,7 @@ func TestGatewayKeepsToItsLane(t *testing.T) {
 		if _, err := s.Append(ctx, s.Profile.Device, hold, ledger.HoldBody()); !errors.Is(err, ledger.ErrForbidden) {
 			t.Errorf("a hold in another lane: %v", err)
 		}
-		if _, err := s.Retag(ctx, []vault.Retagged{{Snapshot: catalog.Snapshot{Link: history.Link{CID: one}}}}, ""); !errors.Is(err, replica.ErrNoRight) {
+		if _, err := backuprun.Retag(ctx, s, []backuprun.Retagged{{Snapshot: catalog.Snapshot{Link: history.Link{CID: one}}}}, ""); !errors.Is(err, replica.ErrNoRight) {
 			t.Errorf("a tag: %v", err)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/failure"
 	"holdfast/vault/local"
@@ -77,10 +78,10 @@ func (v *Vault) check(ctx context.Context) error {
 		return err
 	}
 	if !v.session.Charter().Upgraded() {
-		return fmt.Errorf("%w; upgrade it with: holdfast vault change --upgrade --phrase-file KIT", vault.ErrNoBuckets)
+		return fmt.Errorf("%w; upgrade it with: holdfast vault change --upgrade --phrase-file KIT", backuprun.ErrNoBuckets)
 	}
 	if v.cfg.Writes {
-		return v.session.CheckBuckets()
+		return backuprun.CheckBuckets(v.session)
 	}
 	return nil
 }

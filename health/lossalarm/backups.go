@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/handover"
 	"holdfast/vault/oldvault"
@@ -80,7 +81,7 @@ func inVault(s *vault.Session, l catalog.Loss) concern.Concern {
 
 // OfBackups returns the concerns of kind SuddenLoss, as of the last Sync.
 func OfBackups(ctx context.Context, s *vault.Session) (all []concern.Concern, err error) {
-	losses, err := s.Losses(ctx)
+	losses, err := backuprun.Losses(ctx, s)
 	for i, l := range losses {
 		c := inVault(s, l)
 		isOfPath := func(e catalog.Loss) bool {
@@ -95,11 +96,11 @@ func OfBackups(ctx context.Context, s *vault.Session) (all []concern.Concern, er
 }
 
 // WarnAfter tells, at the end of a backup, of the open loss of its source.
-func WarnAfter(ctx context.Context, s *vault.Session, r vault.Result, warn func(format string, args ...any)) {
+func WarnAfter(ctx context.Context, s *vault.Session, r backuprun.Result, warn func(format string, args ...any)) {
 	if len(r.Snapshot.Losses) == 0 {
 		return
 	}
-	losses, err := s.Losses(ctx)
+	losses, err := backuprun.Losses(ctx, s)
 	if err != nil {
 		warn("this source has suddenly lost data; snapshot %.8s is from before that; next: holdfast loss list", r.Snapshot.Losses[0].Before)
 	}

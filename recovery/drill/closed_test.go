@@ -8,6 +8,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/replicatest"
@@ -22,7 +23,7 @@ func TestChosenSourceCannotBeOpened(t *testing.T) {
 	_, err = v.Begin(t.Context())
 	must(t, err)
 	replicatest.Alter(v.Replica, func(ch *ledger.Charter) { ch.Recipient = v.Profile.Index.Recipient().String() })
-	_, err = v.Backup(t.Context(), vault.Backup{Paths: []string{s.tree}, Program: "test"})
+	_, err = backuprun.Run(t.Context(), v, backuprun.Backup{Paths: []string{s.tree}, Program: "test"})
 	v.Close()
 	must(t, err)
 	if _, err := s.run(t, Plan{Filter: catalog.Filter{Paths: []string{s.tree}}}, ledger.DrillData); !errors.Is(err, catalog.ErrIllSealed) {

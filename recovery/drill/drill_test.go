@@ -21,6 +21,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/local"
@@ -70,7 +71,7 @@ func (s *shop) backup(t *testing.T, files map[string]string) {
 	defer v.Close()
 	_, err = v.Begin(t.Context())
 	must(t, err)
-	_, err = v.Backup(t.Context(), vault.Backup{Paths: []string{s.tree}, Program: "test"})
+	_, err = backuprun.Run(t.Context(), v, backuprun.Backup{Paths: []string{s.tree}, Program: "test"})
 	must(t, err)
 }
 

@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
 )
@@ -63,7 +64,7 @@ func TestFailedFileIsRetriedInACarriedSnapshot(t *testing.T) {
 		view, err := v.Catalog.Read(t.Context(), before.Snapshots[0], nil)
 		must(t, err)
 		defer view.Close()
-		made, err := v.Backup(t.Context(), vault.Backup{Carry: vault.CarryOf(view, snapshot.Rewritten, nil)})
+		made, err := backuprun.Run(t.Context(), v, backuprun.Backup{Carry: backuprun.CarryOf(view, snapshot.Rewritten, nil)})
 		must(t, err)
 		carried, err = v.Catalog.Open(t.Context(), made.Final.Link)
 		return err

@@ -13,7 +13,9 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/replicatest"
@@ -31,7 +33,7 @@ func (s *shop) session(t *testing.T, f func(*vault.Session) error) {
 func (s *shop) check(t *testing.T) (failed error) {
 	s.session(t, func(v *vault.Session) error {
 		_, err := v.Sync(t.Context())
-		_, failed = v.Check(t.Context(), vault.CheckOptions{})
+		_, failed = check.Run(t.Context(), v, check.Options{})
 		return err
 	})
 	return failed
@@ -65,7 +67,7 @@ func TestSnapshotsOfARevokedDevice(t *testing.T) {
 		_, err := v.Begin(t.Context())
 		must(t, err)
 		replicatest.Alter(v.Replica, func(ch *ledger.Charter) { ch.Recipient = v.Profile.Index.Recipient().String() })
-		_, err = v.Backup(t.Context(), vault.Backup{Paths: []string{s.tree}, Program: "test"})
+		_, err = backuprun.Run(t.Context(), v, backuprun.Backup{Paths: []string{s.tree}, Program: "test"})
 		return err
 	})
 	s.session(t, func(v *vault.Session) error {
@@ -116,7 +118,7 @@ func TestNamedSourceIsFilteredOut(t *testing.T) {
 		_, err := v.Begin(t.Context())
 		for host, tag := range map[string]string{"db1": "dump", "db2": "files"} {
 			must(t, err)
-			_, err = v.Backup(t.Context(), vault.Backup{Paths: []string{s.tree}, Host: host, Tags: []string{tag}, Program: "test"})
+			_, err = backuprun.Run(t.Context(), v, backuprun.Backup{Paths: []string{s.tree}, Host: host, Tags: []string{tag}, Program: "test"})
 		}
 		return err
 	})

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
 
@@ -23,7 +23,7 @@ func TestSettingsTravelOnlyWhenTheyChange(t *testing.T) {
 		s := m.Open()
 		_, err := s.Begin(t.Context())
 		must(t, err)
-		r, err := s.Backup(t.Context(), vault.Backup{Name: "db.sql", Stream: strings.NewReader("rows"), Settings: c.item})
+		r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "db.sql", Stream: strings.NewReader("rows"), Settings: c.item})
 		must(t, err)
 		found, err := Read(t.Context(), s.Catalog, time.Time{})
 		must(t, err)

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	vaultcheck "holdfast/vault/check"
 )
 
 // TestWorkFollowsWhatIsKept is the short form of BenchmarkAgeing. It counts bytes and bodies, not time.
@@ -54,7 +55,7 @@ func TestWorkFollowsWhatIsKept(t *testing.T) {
 
 func (w *world) check(s *vault.Session) {
 	must(s.Sync(w.t.Context()))
-	h := must(s.Check(w.t.Context(), vault.CheckOptions{ReadData: 1, Trees: true}))
+	h := must(vaultcheck.Run(w.t.Context(), s, vaultcheck.Options{ReadData: 1, Trees: true}))
 	if !h.Safe() || h.Missing > 0 || h.Snapshots < w.expiry {
 		w.t.Errorf("check: %+v", h)
 	}

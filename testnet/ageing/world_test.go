@@ -22,6 +22,7 @@ import (
 	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 )
 
@@ -162,9 +163,9 @@ func (w *world) fillWindow() {
 	w.setStep(w.age - 1)
 }
 
-func (w *world) backupIn(s *vault.Session) vault.Result {
+func (w *world) backupIn(s *vault.Session) backuprun.Result {
 	w.writeFile("changed", 1000)
-	return must(s.Backup(w.t.Context(), vault.Backup{Paths: []string{w.path("source")}, Host: hostName, Program: "test"}))
+	return must(backuprun.Run(w.t.Context(), s, backuprun.Backup{Paths: []string{w.path("source")}, Host: hostName, Program: "test"}))
 }
 
 func (w *world) writeFile(name string, size int) {

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"holdfast/testnet/line"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 const grownFileSize = 2000
@@ -29,7 +29,7 @@ func (l *lineRound) grown(ctx context.Context) error {
 			continue
 		}
 		l.Progress(fmt.Sprintf("grow a tree over %d backups", backups))
-		if err := l.commitAll(ctx, backups-t.folders, func() (vault.Backup, error) { return t.grow(l.Seed) }); err != nil {
+		if err := l.commitAll(ctx, backups-t.folders, func() (backuprun.Backup, error) { return t.grow(l.Seed) }); err != nil {
 			return err
 		}
 		if err := l.readGrown(ctx, t); err != nil {
@@ -39,19 +39,19 @@ func (l *lineRound) grown(ctx context.Context) error {
 	return l.manyCommits(ctx)
 }
 
-func (t *grownTree) grow(seed uint64) (vault.Backup, error) {
+func (t *grownTree) grow(seed uint64) (backuprun.Backup, error) {
 	t.folders++
 	name := fmt.Sprintf("%04d", t.folders)
 	if err := os.MkdirAll(filepath.Join(t.dir, name), 0o755); err != nil {
-		return vault.Backup{}, err
+		return backuprun.Backup{}, err
 	}
 	p := make([]byte, grownFileSize)
 	_, _ = source(seed, name).Read(p) // never fails
-	return vault.Backup{Paths: []string{t.dir}}, os.WriteFile(filepath.Join(t.dir, name, "file"), p, 0o644)
+	return backuprun.Backup{Paths: []string{t.dir}}, os.WriteFile(filepath.Join(t.dir, name, "file"), p, 0o644)
 }
 
 // commitAll makes commits in one session of this process, at full speed.
-func (r *round) commitAll(ctx context.Context, count int, next func() (vault.Backup, error)) error {
+func (r *round) commitAll(ctx context.Context, count int, next func() (backuprun.Backup, error)) error {
 	s, err := r.session(ctx)
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func (r *round) commitAll(ctx context.Context, count int, next func() (vault.Bac
 		b, err := next()
 		if err == nil {
 			b.Program = "holdfast bench"
-			_, err = s.Backup(ctx, b)
+			_, err = backuprun.Run(ctx, s, b)
 		}
 		if err != nil {
 			return fmt.Errorf("commit %d: %w", i+1, err)
@@ -124,9 +124,9 @@ func (l *lineRound) manyCommits(ctx context.Context) error {
 	if _, err := l.client.run(ctx, "put", object); err != nil {
 		return err
 	}
-	err = l.commitAll(ctx, objects, func() (vault.Backup, error) {
+	err = l.commitAll(ctx, objects, func() (backuprun.Backup, error) {
 		made++
-		return vault.Backup{Name: "object", Object: true, Stream: bytes.NewReader(fmt.Append(nil, made))}, nil
+		return backuprun.Backup{Name: "object", Object: true, Stream: bytes.NewReader(fmt.Append(nil, made))}, nil
 	})
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 )
@@ -84,7 +85,7 @@ func (r *round) commitConnected(ctx context.Context, path string, next func() er
 			return err
 		}
 		begun := time.Now()
-		result, err := s.Backup(ctx, vault.Backup{Paths: []string{path}, Program: "holdfast bench"})
+		result, err := backuprun.Run(ctx, s, backuprun.Backup{Paths: []string{path}, Program: "holdfast bench"})
 		if err != nil {
 			return fmt.Errorf("%s %s: %w", all.source, all.op, err)
 		}

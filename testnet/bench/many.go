@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // Sources of what grows, in numbers and not in bytes.
@@ -165,7 +165,7 @@ func (r *round) snapshots(ctx context.Context, files tinyTree, rival *restic, fr
 		if err := os.WriteFile(files.paths[i%len(files.paths)], fmt.Appendf(nil, "%0*d", tinySize, i), 0o644); err != nil {
 			return err
 		}
-		if _, err := s.Backup(ctx, vault.Backup{Paths: []string{files.dir}, Program: "holdfast bench"}); err != nil {
+		if _, err := backuprun.Run(ctx, s, backuprun.Backup{Paths: []string{files.dir}, Program: "holdfast bench"}); err != nil {
 			return fmt.Errorf("snapshot %d: %w", i+1, err)
 		}
 		if err := rival.run(ctx, "backup", files.dir); err != nil {

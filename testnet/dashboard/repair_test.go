@@ -16,6 +16,7 @@ import (
 	"holdfast/node/nodeconfig"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 )
 
@@ -40,7 +41,7 @@ func backUp(t *testing.T, n *testnet.Network) {
 	defer s.Close()
 	_, err = s.Begin(t.Context())
 	must(t, err)
-	_, err = s.Backup(t.Context(), vault.Backup{Paths: []string{filepath.Join(dir, "file")}, Program: "test"})
+	_, err = backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{filepath.Join(dir, "file")}, Program: "test"})
 	must(t, err)
 }
 

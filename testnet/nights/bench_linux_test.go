@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"holdfast/testnet/line"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
 
@@ -63,9 +63,9 @@ func (t *till) startRivals() {
 		case "restic":
 			t.rivals[name] = startRestic(t.b, t.line)
 		case "small":
-			t.rivals[name] = newOurs(t.b, nodes, clock, vault.SmallChunksOn)
+			t.rivals[name] = newOurs(t.b, nodes, clock, backuprun.SmallChunksOn)
 		default:
-			t.rivals[name] = newOurs(t.b, nodes, clock, vault.SmallChunksOff)
+			t.rivals[name] = newOurs(t.b, nodes, clock, backuprun.SmallChunksOff)
 		}
 	}
 }

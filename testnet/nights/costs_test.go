@@ -19,8 +19,10 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	vaultcheck "holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/object"
@@ -32,7 +34,7 @@ var nightsOfYear = flag.Int("nights", 24, "how many nights TestThinnedYearTakesN
 func TestAccidentCostsAtMostOneWholeNight(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	s := newShop(t, 2<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s := newShop(t, 2<<20, seeded.Seed(t), backuprun.SmallChunksOn)
 	s.share = 0.01 // so that no night has to store pieces again
 	_, whole := s.night()
 	s.night()
@@ -57,7 +59,7 @@ func TestAccidentCostsAtMostOneWholeNight(t *testing.T) {
 func TestADatabaseAtRestCostsNoWholeNight(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	s := newShop(t, 1<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s := newShop(t, 1<<20, seeded.Seed(t), backuprun.SmallChunksOn)
 	s.share = 0.005 // so that no night has to store pieces again
 	_, whole := s.night()
 	for _, till := range s.tills {
@@ -68,7 +70,7 @@ func TestADatabaseAtRestCostsNoWholeNight(t *testing.T) {
 		s.backUpUntilNothingIsRead()
 		till.Trade(s.share)
 		s.must(os.WriteFile(filepath.Join(s.dir, busy), till.Bytes(), 0o600))
-		_, _, err := s.backUp(t.Context(), s.Merchant, vault.Backup{})
+		_, _, err := s.backUp(t.Context(), s.Merchant, backuprun.Backup{})
 		s.must(err)
 		if _, sent := s.night(); sent > whole/4 {
 			t.Errorf("after a night on which only %s changed, the next sends %d bytes of %d", busy, sent, whole)
@@ -81,7 +83,7 @@ func TestADatabaseAtRestCostsNoWholeNight(t *testing.T) {
 func (s *shop) backUpUntilNothingIsRead() {
 	for {
 		var count snapshot.Counters
-		_, _, err := s.backUp(s.t.Context(), s.Merchant, vault.Backup{Archive: snapshot.ArchiveOptions{Counters: &count}})
+		_, _, err := s.backUp(s.t.Context(), s.Merchant, backuprun.Backup{Archive: snapshot.ArchiveOptions{Counters: &count}})
 		if s.must(err); count.Skipped.Load() == int64(len(s.tills)) {
 			return
 		}
@@ -91,14 +93,14 @@ func (s *shop) backUpUntilNothingIsRead() {
 func TestSettingAndAppendOnlyMachine(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	s := newShop(t, 2<<20, seeded.Seed(t), vault.SmallChunksInOwnStore)
+	s := newShop(t, 2<<20, seeded.Seed(t), backuprun.SmallChunksInOwnStore)
 	appender := s.Joined("appender", devices.NewDevice{Rights: ledger.Append})
 	appender.Now = s.Now
 	var sent []int64
-	for _, setting := range []vault.SmallChunks{s.setting, s.setting, s.setting, vault.SmallChunksOn, vault.SmallChunksOn, vault.SmallChunksOff} {
+	for _, setting := range []backuprun.SmallChunks{s.setting, s.setting, s.setting, backuprun.SmallChunksOn, backuprun.SmallChunksOn, backuprun.SmallChunksOff} {
 		s.setting = setting
 		s.trade(0.04)
-		_, bytes, err := s.backUp(t.Context(), appender, vault.Backup{})
+		_, bytes, err := s.backUp(t.Context(), appender, backuprun.Backup{})
 		s.must(err)
 		sent = append(sent, bytes)
 	}
@@ -114,7 +116,7 @@ func TestThinnedYearTakesNoMoreSpace(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	var space []int64
-	for _, setting := range []vault.SmallChunks{vault.SmallChunksOff, vault.SmallChunksOn} {
+	for _, setting := range []backuprun.SmallChunks{backuprun.SmallChunksOff, backuprun.SmallChunksOn} {
 		s := newShop(t, 1<<20, seeded.Seed(t), setting)
 		s.share = min(0.3, 0.04*365/float64(*nightsOfYear)) // fewer nights change more each
 		var spared []string
@@ -140,7 +142,7 @@ func TestThinnedYearTakesNoMoreSpace(t *testing.T) {
 func TestReadersFetchLittle(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	s := newShop(t, 4<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s := newShop(t, 4<<20, seeded.Seed(t), backuprun.SmallChunksOn)
 	_, whole := s.night()
 	s.share = 0.12
 	for range 15 {
@@ -164,7 +166,7 @@ func TestReadersFetchLittle(t *testing.T) {
 	}
 	fetches("a mount", fresh*3, s.readMountedAtRandom)
 	fetches("a check", 2*stored, func(session *vault.Session) {
-		if h, err := session.Check(t.Context(), vault.CheckOptions{Trees: true, ReadData: 1}); err != nil || !h.Safe() {
+		if h, err := vaultcheck.Run(t.Context(), session, vaultcheck.Options{Trees: true, ReadData: 1}); err != nil || !h.Safe() {
 			t.Fatalf("%+v, %v", h, err)
 		}
 		s.count.Fetched.Add(session.Host.Received())
@@ -218,7 +220,7 @@ func (s *shop) move(from *vault.Session) (stored int64) {
 	to := next.ReadyToCarry()
 	plan, err := carry.PlanMove(s.t.Context(), from, to, nil)
 	s.must(err)
-	s.must(plan.Run(s.t.Context(), vault.Backup{}, func(catalog.Snapshot, vault.Result) {}))
+	s.must(plan.Run(s.t.Context(), backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {}))
 	s.count.Fetched.Add(plan.Fetched.Fetched.Load())
 	before := to.Host.Received()
 	_, err = carry.ReadBack(s.t.Context(), to, to.History.Lanes[to.Device()], 0)

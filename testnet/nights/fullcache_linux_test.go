@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/internal/dev/seeded"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 func TestRestoreWithAFullCacheDisk(t *testing.T) {
@@ -22,7 +22,7 @@ func TestRestoreWithAFullCacheDisk(t *testing.T) {
 		t.Skipf("cannot mount a small disk: %v", err)
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) }) // the removal of the folder reports a failure
-	s, id := newShop(t, 1<<20, seeded.Seed(t), vault.SmallChunksOn), ""
+	s, id := newShop(t, 1<<20, seeded.Seed(t), backuprun.SmallChunksOn), ""
 	for range 5 {
 		id, _ = s.night()
 	}

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 )
@@ -30,7 +31,7 @@ func (s *shop) today() version {
 }
 
 // backUpInTurn waits for other writers on the machine, as the command does. It may be called by several goroutines.
-func (s *shop) backUpInTurn(ctx context.Context, m *clienttest.Merchant, b vault.Backup) (id string, _ error) {
+func (s *shop) backUpInTurn(ctx context.Context, m *clienttest.Merchant, b backuprun.Backup) (id string, _ error) {
 	o := m.Options()
 	o.Adds, o.Wait = true, time.Hour
 	session, err := vault.Open(ctx, m.Home, "shop", o)
@@ -42,7 +43,7 @@ func (s *shop) backUpInTurn(ctx context.Context, m *clienttest.Merchant, b vault
 		return "", err
 	}
 	b.Paths, b.SmallChunks, b.Host = []string{s.dir}, s.setting, "till"
-	r, err := session.Backup(ctx, b)
+	r, err := backuprun.Run(ctx, session, b)
 	if err != nil {
 		return "", err
 	}
@@ -52,7 +53,7 @@ func (s *shop) backUpInTurn(ctx context.Context, m *clienttest.Merchant, b vault
 func TestBackupsOfOneSourceAtOnce(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	s := newShop(t, 1<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s := newShop(t, 1<<20, seeded.Seed(t), backuprun.SmallChunksOn)
 	s.share = 0.01 // so that no night has to store pieces again
 	second := s.Joined("second", devices.NewDevice{Rights: ledger.Append})
 	second.Now = s.Now
@@ -63,7 +64,7 @@ func TestBackupsOfOneSourceAtOnce(t *testing.T) {
 		ids, errs := make([]string, len(machines)), make([]error, len(machines))
 		var group sync.WaitGroup
 		for i, m := range machines {
-			group.Go(func() { ids[i], errs[i] = s.backUpInTurn(t.Context(), m, vault.Backup{}) })
+			group.Go(func() { ids[i], errs[i] = s.backUpInTurn(t.Context(), m, backuprun.Backup{}) })
 		}
 		group.Wait()
 		s.must(errs...)
@@ -104,7 +105,7 @@ func TestCancelledBackupCostsAtMostOneWholeNight(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	const points = 6
-	s, random := newShop(t, 1<<20, seeded.Seed(t), vault.SmallChunksOn), rand.New(rand.NewPCG(seeded.Seed(t), 1))
+	s, random := newShop(t, 1<<20, seeded.Seed(t), backuprun.SmallChunksOn), rand.New(rand.NewPCG(seeded.Seed(t), 1))
 	s.share = 0.005 // so that few nights have to store pieces again
 	_, whole := s.night()
 	s.night()
@@ -116,7 +117,7 @@ func TestCancelledBackupCostsAtMostOneWholeNight(t *testing.T) {
 		}
 		f := newFuse(t.Context(), limit)
 		s.trade(s.share)
-		_, err := s.backUpInTurn(f, s.Merchant, vault.Backup{KeepBytes: random.Int64N(2)})
+		_, err := s.backUpInTurn(f, s.Merchant, backuprun.Backup{KeepBytes: random.Int64N(2)})
 		if err != nil && !errors.Is(f.Err(), context.Canceled) {
 			t.Fatal(err)
 		}

@@ -24,7 +24,7 @@ import (
 	"holdfast/recovery/download"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 )
@@ -32,10 +32,10 @@ import (
 func TestRecoveryFromACopyFetchesLittle(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	s := newShop(t, 2<<20, seeded.Seed(t), vault.SmallChunksOn)
+	s := newShop(t, 2<<20, seeded.Seed(t), backuprun.SmallChunksOn)
 	// Only the oldest index part lists the photo. It has its own segment, since a download takes whole ones.
 	clienttest.WriteRandom(t, filepath.Join(s.dir, "photo"), 20_000)
-	_, _, err := s.backUp(t.Context(), s.Merchant, vault.Backup{})
+	_, _, err := s.backUp(t.Context(), s.Merchant, backuprun.Backup{})
 	s.must(err)
 	first, whole := s.night()
 	ids, fresh := []string{first}, whole/2 // the code is 2/4

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/internal/dev/seeded"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 func TestRescueReaderExtractsPieces(t *testing.T) {
@@ -24,7 +24,7 @@ func TestRescueReaderExtractsPieces(t *testing.T) {
 	}
 	age, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "age").Output()
 	check(t, err)
-	s, id := newShop(t, 1<<20, seeded.Seed(t), vault.SmallChunksOn), ""
+	s, id := newShop(t, 1<<20, seeded.Seed(t), backuprun.SmallChunksOn), ""
 	for range 4 {
 		id, _ = s.night()
 	}

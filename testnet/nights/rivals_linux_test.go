@@ -17,8 +17,10 @@ import (
 	"holdfast/testnet"
 	"holdfast/testnet/line"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry/compact"
 	"holdfast/vault/catalog"
+	vaultcheck "holdfast/vault/check"
 	"holdfast/vault/clienttest"
 )
 
@@ -48,11 +50,11 @@ func hashOf(t testing.TB, path string) [32]byte {
 type ours struct {
 	*clienttest.Merchant
 	clock   *clienttest.Clock
-	setting vault.SmallChunks
+	setting backuprun.SmallChunks
 	ids     []string // by night
 }
 
-func newOurs(b testing.TB, nodes *testnet.Network, clock *clienttest.Clock, setting vault.SmallChunks) *ours {
+func newOurs(b testing.TB, nodes *testnet.Network, clock *clienttest.Clock, setting backuprun.SmallChunks) *ours {
 	m := clienttest.CreateWith(b, nodes, func(c *vault.CreateOptions) { c.Options.Now, c.Trash = clock.Now, time.Second })
 	m.Now = clock.Now
 	return &ours{Merchant: m, clock: clock, setting: setting}
@@ -73,7 +75,7 @@ func startNodes(b testing.TB, l *line.Line, clock *clienttest.Clock) *testnet.Ne
 func (o *ours) backUp(file string) int64 {
 	s := o.ReadyToCarry()
 	defer s.Close()
-	r, err := s.Backup(o.T.Context(), vault.Backup{Paths: []string{file}, SmallChunks: o.setting, Force: true})
+	r, err := backuprun.Run(o.T.Context(), s, backuprun.Backup{Paths: []string{file}, SmallChunks: o.setting, Force: true})
 	check(o.T, err)
 	o.ids = append(o.ids, r.ID())
 	return s.Host.Written()
@@ -105,7 +107,7 @@ func (o *ours) compact(maxUnused float64) int64 {
 	defer s.Close()
 	plan, err := compact.New(ctx, s, maxUnused)
 	check(o.T, err)
-	old, err := plan.Run(ctx, s, vault.Backup{})
+	old, err := plan.Run(ctx, s, backuprun.Backup{})
 	check(o.T, err)
 	if len(old) > 0 {
 		o.Forget(s, o.Owner(), old...)
@@ -113,7 +115,7 @@ func (o *ours) compact(maxUnused float64) int64 {
 	check(o.T, s.Close())
 	s = o.Synced()
 	defer s.Close()
-	h, err := s.Check(ctx, vault.CheckOptions{ReadData: 1})
+	h, err := vaultcheck.Run(ctx, s, vaultcheck.Options{ReadData: 1})
 	check(o.T, err)
 	return h.Read
 }

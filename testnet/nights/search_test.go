@@ -17,6 +17,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 )
@@ -38,7 +39,7 @@ func TestEveryKeptSnapshotRestores(t *testing.T) {
 	for i := range uint64(*stories) {
 		seed := seeded.Seed(t) + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			s := &story{shop: newShop(t, 1<<20, seed, vault.SmallChunksOn), random: rand.New(rand.NewPCG(seed, 0))}
+			s := &story{shop: newShop(t, 1<<20, seed, backuprun.SmallChunksOn), random: rand.New(rand.NewPCG(seed, 0))}
 			s.appender = s.Joined("appender", devices.NewDevice{Rights: ledger.Append})
 			s.appender.Now = s.Now
 			s.play()
@@ -69,19 +70,19 @@ func (s *story) play() {
 
 func (s *story) usualNight() {
 	s.trade([]float64{0, 0.04, 0.2, 0.4}[s.random.IntN(4)])
-	_, _, err := s.backUp(s.t.Context(), s.Merchant, vault.Backup{CheckpointBytes: int64(s.random.IntN(2)) * 100_000})
+	_, _, err := s.backUp(s.t.Context(), s.Merchant, backuprun.Backup{CheckpointBytes: int64(s.random.IntN(2)) * 100_000})
 	s.must(err)
 }
 
 func (s *story) nightWithout() {
-	s.setting = vault.SmallChunksOff
+	s.setting = backuprun.SmallChunksOff
 	s.night()
-	s.setting = vault.SmallChunksOn
+	s.setting = backuprun.SmallChunksOn
 }
 
 func (s *story) appendersNight() {
 	s.trade(0.04)
-	_, _, err := s.backUp(s.t.Context(), s.appender, vault.Backup{})
+	_, _, err := s.backUp(s.t.Context(), s.appender, backuprun.Backup{})
 	s.must(err)
 }
 
@@ -92,7 +93,7 @@ func (s *shop) kill(withCheckpoint bool) {
 	s.trade(s.share)
 	ctx, stop := context.WithCancel(s.t.Context())
 	defer stop()
-	b := vault.Backup{Archive: snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {
+	b := backuprun.Backup{Archive: snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {
 		if e.Type == snapshot.File && e.Action == snapshot.Done {
 			stop()
 		}

@@ -23,8 +23,10 @@ import (
 	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry/compact"
 	"holdfast/vault/catalog"
+	vaultcheck "holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/forget"
 	"holdfast/vault/object"
@@ -45,7 +47,7 @@ type shop struct {
 	clock   *clienttest.Clock
 	dir     string
 	tills   map[string]*piecestest.Till // by file name
-	setting vault.SmallChunks
+	setting backuprun.SmallChunks
 	share   float64            // of the records, which a usual day changes
 	count   *object.Counters   // of all that is read
 	model   map[string]version // by the ID of the original snapshot
@@ -55,12 +57,12 @@ type shop struct {
 type version map[string][32]byte
 
 // newShop makes a vault whose snapshots may expire after three days.
-func newShop(t *testing.T, size int, seed uint64, setting vault.SmallChunks) *shop {
+func newShop(t *testing.T, size int, seed uint64, setting backuprun.SmallChunks) *shop {
 	n, clock := clienttest.NewNetworkWithClock(t, 4)
 	return shopOn(t, n, clock, setting, map[string]*piecestest.Till{"till.db": piecestest.SQLite(size, seed), "shop.sql": piecestest.Dump(size/2, seed)})
 }
 
-func shopOn(t *testing.T, n *testnet.Network, clock *clienttest.Clock, setting vault.SmallChunks, tills map[string]*piecestest.Till) *shop {
+func shopOn(t *testing.T, n *testnet.Network, clock *clienttest.Clock, setting backuprun.SmallChunks, tills map[string]*piecestest.Till) *shop {
 	m := clienttest.CreateWith(t, n, func(c *vault.CreateOptions) {
 		c.Options.Now, c.Trash, c.Expiry = clock.Now, time.Second, ledger.Expiry{After: int64(3 * day / time.Second), Newer: 1}
 	})
@@ -85,11 +87,11 @@ func (s *shop) trade(share float64) {
 }
 
 // backUp makes a machine's backup, and returns what it has sent.
-func (s *shop) backUp(ctx context.Context, m *clienttest.Merchant, b vault.Backup) (id string, sent int64, err error) {
+func (s *shop) backUp(ctx context.Context, m *clienttest.Merchant, b backuprun.Backup) (id string, sent int64, err error) {
 	session := m.ReadyToCarry()
 	defer session.Close()
 	b.Paths, b.SmallChunks, b.Host = []string{s.dir}, s.setting, "till"
-	r, err := session.Backup(ctx, b)
+	r, err := backuprun.Run(ctx, session, b)
 	if err != nil {
 		return "", 0, err
 	}
@@ -104,7 +106,7 @@ func (s *shop) backUp(ctx context.Context, m *clienttest.Merchant, b vault.Backu
 func (s *shop) night() (id string, sent int64) {
 	s.t.Helper()
 	s.trade(s.share)
-	id, sent, err := s.backUp(s.t.Context(), s.Merchant, vault.Backup{})
+	id, sent, err := s.backUp(s.t.Context(), s.Merchant, backuprun.Backup{})
 	s.must(err)
 	return id, sent
 }
@@ -146,7 +148,7 @@ func (s *shop) wantAllExact() (originals []string) {
 		s.wantExact(session, snap)
 		originals = append(originals, snap.Original())
 	}
-	if h, err := session.Check(s.t.Context(), vault.CheckOptions{Trees: true}); err != nil || !h.Safe() {
+	if h, err := vaultcheck.Run(s.t.Context(), session, vaultcheck.Options{Trees: true}); err != nil || !h.Safe() {
 		s.t.Fatalf("check: %+v, %v", h, err)
 	}
 	return originals
@@ -177,7 +179,7 @@ func (s *shop) compact(maxUnused float64) (fetched int64) {
 	plan, err := compact.New(s.t.Context(), session, maxUnused)
 	s.must(err)
 	var count object.Counters
-	old, err := plan.Run(s.t.Context(), session, vault.Backup{Count: &count})
+	old, err := plan.Run(s.t.Context(), session, backuprun.Backup{Count: &count})
 	s.must(err, session.Close())
 	s.night()
 	s.clock.Jump(4 * day) // beyond the retention
@@ -208,7 +210,7 @@ func (s *shop) stored() (total int64) {
 	s.t.Helper()
 	session := s.Synced()
 	defer session.Close()
-	h, err := session.Check(s.t.Context(), vault.CheckOptions{ReadData: 1})
+	h, err := vaultcheck.Run(s.t.Context(), session, vaultcheck.Options{ReadData: 1})
 	s.must(err)
 	return h.Read
 }

@@ -15,6 +15,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 )
 
@@ -73,17 +74,17 @@ func newClocked(t *testing.T, nodes int, node string, off time.Duration) clocked
 	return c
 }
 
-func (c clocked) backup(now func() time.Time, text string) (vault.Result, error) {
+func (c clocked) backup(now func() time.Time, text string) (backuprun.Result, error) {
 	c.t.Helper()
 	s, err := vault.Open(c.t.Context(), c.home, "shop", local.Options{Now: now, Warn: func(text string) { c.t.Log("warning:", text) }})
 	if err != nil {
-		return vault.Result{}, err
+		return backuprun.Result{}, err
 	}
 	defer s.Close()
 	if _, err := s.Begin(c.t.Context()); err != nil {
-		return vault.Result{}, err
+		return backuprun.Result{}, err
 	}
-	return s.Backup(c.t.Context(), vault.Backup{Name: "f", Stream: strings.NewReader(text), Program: "test"})
+	return backuprun.Run(c.t.Context(), s, backuprun.Backup{Name: "f", Stream: strings.NewReader(text), Program: "test"})
 }
 
 // wantRight checks that a backup becomes complete, and that its time is the right one.

@@ -17,6 +17,7 @@ import (
 	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/charters"
 	"holdfast/vault/deletion/forget"
 	"holdfast/vault/deletion/longpast"
@@ -66,7 +67,7 @@ func (v *ageingVault) session(use func(*vault.Session)) {
 
 func (v *ageingVault) snapshot() (made lanes.Link) {
 	v.session(func(s *vault.Session) {
-		r, err := s.Backup(v.t.Context(), vault.Backup{Name: "dump", Stream: strings.NewReader(v.now().String())})
+		r, err := backuprun.Run(v.t.Context(), s, backuprun.Backup{Name: "dump", Stream: strings.NewReader(v.now().String())})
 		must(v.t, err)
 		made = r.Final.Link
 	})

@@ -20,6 +20,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/snapshot/retention"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -48,11 +49,11 @@ func TestCarryingIsNoBackup(t *testing.T) {
 		at     int64 // 0: a replacement
 		counts bool  // for routine expiry
 	}{{"", 0, false}, {"", 10, false}, {"dead", 10, true}, {"dead", 30, true}, {"dead", 20, false}} {
-		k := vault.CarryOf(v, snapshot.Compacted, nil)
+		k := backuprun.CarryOf(v, snapshot.Compacted, nil)
 		if k.Info.Host += c.host; c.at > 0 {
 			k.Info.Carried = &snapshot.Carried{Why: snapshot.Imported, From: fmt.Sprint(i), Time: snapshot.Time{c.at}}
 		}
-		r, err := s.Backup(ctx, vault.Backup{Carry: k})
+		r, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,11 +93,11 @@ func TestRewriteFreesTheSegments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkpoint := vault.CarryOf(v, snapshot.Compacted, nil)
+	checkpoint := backuprun.CarryOf(v, snapshot.Compacted, nil)
 	checkpoint.Info.Partial, checkpoint.Info.Carried.From = true, "a checkpoint"
-	wrong := vault.CarryOf(v, snapshot.Rewritten, func(string, *snapshot.Node) bool { return true }) // replaces nothing
-	for _, k := range []*vault.Carry{checkpoint, wrong} {
-		if _, err := s.Backup(ctx, vault.Backup{Carry: k}); err != nil {
+	wrong := backuprun.CarryOf(v, snapshot.Rewritten, func(string, *snapshot.Node) bool { return true }) // replaces nothing
+	for _, k := range []*backuprun.Carry{checkpoint, wrong} {
+		if _, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -117,11 +118,11 @@ func TestRewriteFreesTheSegments(t *testing.T) {
 		for _, f := range plan.Findings {
 			got, old = append(got, f.Action), append(old, f.Snapshot.ID())
 		}
-		if err := plan.Run(ctx, vault.Backup{}); err != nil || !slices.Equal(got, step.want) {
+		if err := plan.Run(ctx, backuprun.Backup{}); err != nil || !slices.Equal(got, step.want) {
 			t.Fatal(got, err)
 		}
 	}
-	if r, err := s.Backup(ctx, vault.Backup{Paths: []string{dir}}); err != nil || r.Snapshot.Stats.Added > 1<<16 {
+	if r, err := backuprun.Run(ctx, s, backuprun.Backup{Paths: []string{dir}}); err != nil || r.Snapshot.Stats.Added > 1<<16 {
 		t.Fatal(r.Snapshot.Stats, err)
 	}
 	m.Forget(s, m.Owner(), old...)
@@ -146,7 +147,7 @@ func TestCopyMovesNothingTwice(t *testing.T) {
 		if night < 2 {
 			clienttest.WriteRandom(t, filepath.Join(dir, "small"), 10+night)
 		}
-		if _, err := from.Backup(t.Context(), vault.Backup{Paths: []string{dir}}); err != nil {
+		if _, err := backuprun.Run(t.Context(), from, backuprun.Backup{Paths: []string{dir}}); err != nil {
 			t.Fatal(err)
 		}
 		if night == 0 {
@@ -157,7 +158,7 @@ func TestCopyMovesNothingTwice(t *testing.T) {
 			t.Fatal(plan, err)
 		}
 		var made snapshot.Stats
-		err = plan.Run(t.Context(), vault.Backup{}, func(_ catalog.Snapshot, r vault.Result) { made = r.Snapshot.Stats })
+		err = plan.Run(t.Context(), backuprun.Backup{}, func(_ catalog.Snapshot, r backuprun.Result) { made = r.Snapshot.Stats })
 		if read := plan.Fetched.Restored.Load(); err != nil || made.Files != 2 || made.Added > 1<<16 || night > 0 && read > 1<<16 {
 			t.Errorf("night %d: %d bytes read, %+v, %v", night, read, made, err)
 		}
@@ -176,18 +177,18 @@ func TestRewrittenCopyIsNoCopyOfTheOriginal(t *testing.T) {
 	defer to.Close()
 	v := clienttest.ReadNamed(t, from, first.ID())
 	defer v.Close()
-	mistake, err := from.Backup(ctx, vault.Backup{Carry: vault.CarryOf(v, snapshot.Rewritten, func(_ string, n *snapshot.Node) bool { return n.Type == snapshot.File })})
+	mistake, err := backuprun.Run(ctx, from, backuprun.Backup{Carry: backuprun.CarryOf(v, snapshot.Rewritten, func(_ string, n *snapshot.Node) bool { return n.Type == snapshot.File })})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var made vault.Result
+	var made backuprun.Result
 	expect := func(want [3]int, refs ...string) {
 		t.Helper()
 		plan, err := carry.PlanCopy(ctx, from, to, carry.Selection{Refs: refs})
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = plan.Run(ctx, vault.Backup{}, func(_ catalog.Snapshot, r vault.Result) { made = r })
+		err = plan.Run(ctx, backuprun.Backup{}, func(_ catalog.Snapshot, r backuprun.Result) { made = r })
 		if got := [3]int{len(plan.Todo), plan.Present, len(plan.Skipped)}; err != nil || got != want {
 			t.Errorf("copied, present, skipped: %v, want %v: %v", got, want, err)
 		}
@@ -211,14 +212,14 @@ func interruptCopy(t *testing.T, from, to *vault.Session) {
 	defer v.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	k := vault.CarryOf(v, snapshot.Copied, nil)
+	k := backuprun.CarryOf(v, snapshot.Copied, nil)
 	k.Write = func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 		root, stats, err := snapshot.Copier{From: v, To: to}.Copy(ctx, v.Snapshot.Info.Root)
 		cancel()
 		return root, stats, errors.Join(err, ctx.Err())
 	}
-	var stopped *vault.Interrupted
-	if _, err := to.Backup(ctx, vault.Backup{Carry: k, KeepBytes: 1}); !errors.As(err, &stopped) || !stopped.Kept {
+	var stopped *backuprun.Interrupted
+	if _, err := backuprun.Run(ctx, to, backuprun.Backup{Carry: k, KeepBytes: 1}); !errors.As(err, &stopped) || !stopped.Kept {
 		t.Fatal(err)
 	}
 }
@@ -238,11 +239,11 @@ func TestRewriteTrustsOnlyItsOwnReplacements(t *testing.T) {
 		made string
 		want carry.Action
 	}{{"of another device's", carry.Replace}, {"elsewhere", carry.Replace}, {"here", carry.Replaced}} {
-		k := vault.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool { return exclude.Excludes(at) })
+		k := backuprun.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool { return exclude.Excludes(at) })
 		if c.made == "of another device's" {
 			k.Info.Carried.Lane = ledgertest.Key("stolen").Public()
 		}
-		_, err := s.Backup(ctx, vault.Backup{Carry: k})
+		_, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 		if err == nil && c.made == "elsewhere" {
 			err = os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)
 		}
@@ -266,9 +267,9 @@ func TestStolenKeyCarriesForNoOtherDevice(t *testing.T) {
 	defer s.Close()
 	v := clienttest.ReadNamed(t, s, good.ID())
 	defer v.Close()
-	k := vault.CarryOf(v, snapshot.Compacted, nil)
+	k := backuprun.CarryOf(v, snapshot.Compacted, nil)
 	k.Info.Carried.From, k.Info.Carried.Height = "a later backup", 100
-	_, err := s.Backup(ctx, vault.Backup{Carry: k})
+	_, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 	if err := errors.Join(err, os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)); err != nil {
 		t.Fatal(err)
 	}
@@ -304,7 +305,7 @@ func TestRewriteSeesLaterDeletions(t *testing.T) {
 	if _, err := s.Requests.Request(ctx, []catalog.Snapshot{v.Snapshot}, "a test", m.Owner()); err != nil {
 		t.Fatal(err)
 	}
-	err = plan.Run(ctx, vault.Backup{})
+	err = plan.Run(ctx, backuprun.Backup{})
 	var got []carry.Action
 	for _, f := range plan.Findings {
 		got = append(got, f.Action)
@@ -331,7 +332,7 @@ func TestCopyTellsCompactedRewritesApart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := plan.Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {}); err != nil || len(plan.Todo) != want {
+		if err := plan.Run(ctx, backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {}); err != nil || len(plan.Todo) != want {
 			t.Errorf("%s: %d copied, want %d: %v", what, len(plan.Todo), want, err)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/snapshot/retention"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -27,7 +28,7 @@ func runCopy(t *testing.T, from, to *vault.Session, sel carry.Selection) [3]int 
 	t.Helper()
 	plan, err := carry.PlanCopy(t.Context(), from, to, sel)
 	if err == nil {
-		err = plan.Run(t.Context(), vault.Backup{}, func(catalog.Snapshot, vault.Result) {})
+		err = plan.Run(t.Context(), backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -87,9 +88,9 @@ func TestForeignReplacementNeedsItsOwnName(t *testing.T) {
 	defer to.Close()
 	v := clienttest.ReadNamed(t, s, good.ID())
 	defer v.Close()
-	k := vault.CarryOf(v, snapshot.Compacted, nil)
+	k := backuprun.CarryOf(v, snapshot.Compacted, nil)
 	k.Info.Host += "-other"
-	foreign, err := s.Backup(ctx, vault.Backup{Carry: k})
+	foreign, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 	if err := errors.Join(err, os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)); err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +146,7 @@ func TestRewriteFinishesItsLastRequest(t *testing.T) {
 		exclude, _ := snapshot.NewMatcher([]string{pattern}, nil)
 		plan, err := carry.PlanRewrite(ctx, s, carry.Selection{}, exclude)
 		if err == nil {
-			err = plan.Run(ctx, vault.Backup{})
+			err = plan.Run(ctx, backuprun.Backup{})
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -173,7 +174,7 @@ func TestCopyKeepsTwoVaultsSeriesApart(t *testing.T) {
 	defer archive.Close()
 	backup := func(s *vault.Session) {
 		t.Helper()
-		if _, err := s.Backup(ctx, vault.Backup{Name: "dump", Stream: strings.NewReader("orders")}); err != nil {
+		if _, err := backuprun.Run(ctx, s, backuprun.Backup{Name: "dump", Stream: strings.NewReader("orders")}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -11,7 +11,9 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/history"
 )
@@ -48,7 +50,7 @@ type Copy struct {
 	present  []pair // of Present, unless the copy is deleted
 	named    bool
 	counted  []history.Link // the copies that the result rests on
-	short    vault.Shortfall
+	short    check.Shortfall
 	series   map[[16]byte]series // by source
 }
 
@@ -192,7 +194,7 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 	if len(c.present)+len(c.Todo) == 0 {
 		return false, nil
 	}
-	if c.short, err = c.to.Shortfall(ctx); err != nil {
+	if c.short, err = check.FindShortfall(ctx, c.to); err != nil {
 		return false, err
 	}
 	for i, p := range c.present {
@@ -216,7 +218,7 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 // Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the
 // destination. A snapshot that cannot be read is added to Skipped; any other error ends the run.
 // New and earlier copies get the holds of their originals.
-func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) (err error) {
+func (c *Copy) Run(ctx context.Context, b backuprun.Backup, done func(catalog.Snapshot, backuprun.Result)) (err error) {
 	defer c.from.Content.ShareSegments()()
 	before := len(c.pairs)
 	defer func() {
@@ -246,7 +248,7 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 		return fmt.Errorf("pass holds on to the copies: %w", err)
 	}
 	if len(c.Todo) > 0 {
-		c.Thin, err = c.to.Recheck(ctx, c.counted)
+		c.Thin, err = check.Recheck(ctx, c.to, c.counted)
 	}
 	if err != nil || !c.named { // otherwise the destination's keep policy decides what stays
 		return err
@@ -260,10 +262,10 @@ func Unreadable(err error) bool {
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }
 
-func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (vault.Result, error) {
+func (c *Copy) one(ctx context.Context, b backuprun.Backup, snap catalog.Snapshot) (backuprun.Result, error) {
 	v, err := c.from.Catalog.Read(ctx, snap, &c.Fetched)
 	if err != nil {
-		return vault.Result{}, err
+		return backuprun.Result{}, err
 	}
 	defer v.Close()
 	earlier, end := c.earlier(ctx, snap)
@@ -277,7 +279,7 @@ func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (
 		info.Losses = append(info.Losses, accepted.Open(snap.Info.Losses)...)
 	}
 	var lacks *lacking
-	b.Carry = &vault.Carry{
+	b.Carry = &backuprun.Carry{
 		Info: info, List: source, KeepSource: true, Barred: c.short.Lost,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 			lacks = c.watchGaps(snap)
@@ -288,7 +290,7 @@ func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (
 			return root, stats, err
 		},
 	}
-	r, err := c.to.Backup(ctx, b)
+	r, err := backuprun.Run(ctx, c.to, b)
 	if err == nil {
 		c.noteLacks(lacks)
 	}

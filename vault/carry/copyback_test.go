@@ -14,6 +14,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -69,9 +70,9 @@ func TestCopyNoticesTheUndoingOfAReplacementUnderAnotherHost(t *testing.T) {
 	defer thief.Close()
 	v := clienttest.ReadNamed(t, thief, genuine)
 	defer v.Close()
-	lie := vault.CarryOf(v, snapshot.Compacted, func(at string, _ *snapshot.Node) bool { return filepath.Base(at) == "orders" })
+	lie := backuprun.CarryOf(v, snapshot.Compacted, func(at string, _ *snapshot.Node) bool { return filepath.Base(at) == "orders" })
 	lie.Info.Host += "x"
-	fake, err := thief.Backup(t.Context(), vault.Backup{Carry: lie})
+	fake, err := backuprun.Run(t.Context(), thief, backuprun.Backup{Carry: lie})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,15 +125,15 @@ func TestCopyOfAFalseClaimHidesNoObject(t *testing.T) {
 	till, archive := m.Joined("till", devices.NewDevice{Rights: ledger.Full}).ReadyToCarry(), clienttest.CreateVault(t, n).ReadyToCarry()
 	defer till.Close()
 	defer archive.Close()
-	add := func(b vault.Backup) vault.Result {
+	add := func(b backuprun.Backup) backuprun.Result {
 		t.Helper()
-		r, err := till.Backup(ctx, b)
+		r, err := backuprun.Run(ctx, till, b)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return r
 	}
-	invoice := add(vault.Backup{Name: "invoice", Stream: strings.NewReader("true"), Object: true}).Snapshot.Object
+	invoice := add(backuprun.Backup{Name: "invoice", Stream: strings.NewReader("true"), Object: true}).Snapshot.Object
 	copyAndGet := func() {
 		t.Helper()
 		shop := m.ReadyToCarry()
@@ -153,11 +154,11 @@ func TestCopyOfAFalseClaimHidesNoObject(t *testing.T) {
 		}
 	}
 	copyAndGet()
-	junk := clienttest.ReadNamed(t, till, add(vault.Backup{Name: "invoice", Stream: strings.NewReader("junk"), Object: true}).ID())
+	junk := clienttest.ReadNamed(t, till, add(backuprun.Backup{Name: "invoice", Stream: strings.NewReader("junk"), Object: true}).ID())
 	defer junk.Close()
-	lie := vault.CarryOf(junk, snapshot.Compacted, nil)
+	lie := backuprun.CarryOf(junk, snapshot.Compacted, nil)
 	lie.Info.Object = invoice
-	add(vault.Backup{Carry: lie})
+	add(backuprun.Backup{Carry: lie})
 	copyAndGet()
 }
 
@@ -173,9 +174,9 @@ func TestCopyTakesNoRevokedDevicesWord(t *testing.T) {
 	defer thief.Close()
 	v := clienttest.ReadNamed(t, thief, genuine)
 	defer v.Close()
-	lie := vault.CarryOf(v, snapshot.Compacted, nil)
+	lie := backuprun.CarryOf(v, snapshot.Compacted, nil)
 	lie.Info.Carried.Time = snapshot.Time{1000}
-	fake, err := thief.Backup(ctx, vault.Backup{Carry: lie})
+	fake, err := backuprun.Run(ctx, thief, backuprun.Backup{Carry: lie})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -264,9 +265,9 @@ func TestTagOfACopyLeavesAnotherDevicesVersionAlone(t *testing.T) {
 	for _, made := range copies {
 		clienttest.CarryNamed(t, other, made.ID(), snapshot.Compacted, "")
 	}
-	plan, err := vault.PlanTags(catalog.InOrder(copies)[1:], catalog.TagEdit{Add: []string{"false"}})
+	plan, err := backuprun.PlanTags(catalog.InOrder(copies)[1:], catalog.TagEdit{Add: []string{"false"}})
 	if err == nil {
-		_, err = other.Retag(ctx, plan, "")
+		_, err = backuprun.Retag(ctx, other, plan, "")
 	}
 	all, unlisted := other.Catalog.Snapshots(ctx, catalog.Filter{})
 	if err != nil || len(all) != 4 {

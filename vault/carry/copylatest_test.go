@@ -14,6 +14,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -58,14 +59,14 @@ func TestLatestNamesNoThiefsSnapshot(t *testing.T) {
 		before, err := os.ReadFile(path)
 		must(err)
 		if s == third { // an ordinary backup under the same host name
-			_, err = s.Backup(ctx, vault.Backup{Paths: []string{dir}})
+			_, err = backuprun.Run(ctx, s, backuprun.Backup{Paths: []string{dir}})
 			must(err)
 		} else {
 			v := clienttest.ReadNamed(t, s, genuine.ID())
-			claim := vault.CarryOf(v, snapshot.Compacted, nil)
+			claim := backuprun.CarryOf(v, snapshot.Compacted, nil)
 			claim.Info.Carried.From, claim.Info.Carried.First = "a later backup", ""
 			claim.Info.Carried.Time = snapshot.TimeOf(genuine.When().Add(time.Hour))
-			_, err = s.Backup(ctx, vault.Backup{Carry: claim})
+			_, err = backuprun.Run(ctx, s, backuprun.Backup{Carry: claim})
 			v.Close()
 			must(err)
 		}
@@ -107,9 +108,9 @@ func TestRewriteMakesNoOtherDevicesClaimACopy(t *testing.T) {
 	defer s.Close()
 	v := clienttest.ReadNamed(t, s, junk)
 	defer v.Close()
-	claim := vault.CarryOf(v, snapshot.Copied, nil)
+	claim := backuprun.CarryOf(v, snapshot.Copied, nil)
 	claim.Info.Carried.From, claim.Info.Carried.Height = id, 1
-	forged, err := s.Backup(t.Context(), vault.Backup{Carry: claim})
+	forged, err := backuprun.Run(t.Context(), s, backuprun.Backup{Carry: claim})
 	if err != nil {
 		t.Fatal(err)
 	}

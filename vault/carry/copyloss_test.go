@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/clienttest"
 )
@@ -39,7 +40,7 @@ func TestTheFirstBackupAfterAMoveIsComparedWithTheLastCopy(t *testing.T) {
 	moved.Backup(hit)
 	s := moved.Synced()
 	defer s.Close()
-	if losses, err := s.Losses(t.Context()); err != nil || len(losses) != 1 || !losses[0].Kept || losses[0].Last.Original() != good {
+	if losses, err := backuprun.Losses(t.Context(), s); err != nil || len(losses) != 1 || !losses[0].Kept || losses[0].Last.Original() != good {
 		t.Errorf("losses: %+v, %v", losses, err)
 	}
 }

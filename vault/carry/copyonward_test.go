@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -64,9 +65,9 @@ func TestCopyOfATagThatCameBack(t *testing.T) {
 	}
 	tag := func(s *vault.Session, edit catalog.TagEdit, warnings int) {
 		t.Helper()
-		changes, err := vault.PlanTags([]catalog.Snapshot{latest(s)}, edit)
+		changes, err := backuprun.PlanTags([]catalog.Snapshot{latest(s)}, edit)
 		must(err)
-		_, err = s.Retag(ctx, changes, "")
+		_, err = backuprun.Retag(ctx, s, changes, "")
 		must(err)
 		plan, err := carry.PlanCopy(ctx, from, to, carry.Selection{})
 		must(err)
@@ -112,9 +113,9 @@ func TestCopyContinuesAfterASnapshotWithTooManyTags(t *testing.T) {
 		for i := range 600 {
 			edit.Add = append(edit.Add, fmt.Sprint(record, "-", i))
 		}
-		changes, err := vault.PlanTags([]catalog.Snapshot{v.Snapshot}, edit)
+		changes, err := backuprun.PlanTags([]catalog.Snapshot{v.Snapshot}, edit)
 		if err == nil {
-			_, err = from.Retag(t.Context(), changes, "")
+			_, err = backuprun.Retag(t.Context(), from, changes, "")
 		}
 		if err != nil {
 			t.Fatal(err)

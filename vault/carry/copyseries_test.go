@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -71,7 +72,7 @@ func TestCopyJoinsTheBackupsAfterAMove(t *testing.T) {
 		t.Fatal(err)
 	}
 	plan.Join = true
-	if err := plan.Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {}); err != nil {
+	if err := plan.Run(ctx, backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {}); err != nil {
 		t.Fatal(err)
 	}
 	to.Close()

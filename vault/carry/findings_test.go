@@ -17,6 +17,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 )
 
@@ -47,7 +48,7 @@ func TestMoreExcludedChunksThanFitGiveTheSamePlan(t *testing.T) {
 			must(os.WriteFile(filepath.Join(dir, fmt.Sprint(night, i, ".key")), fmt.Append(nil, night, i), 0o600))
 		}
 		must(os.WriteFile(filepath.Join(dir, fmt.Sprint(night, ".old")), fmt.Append(nil, night, 0), 0o600))
-		_, err := s.Backup(ctx, vault.Backup{Paths: []string{dir}})
+		_, err := backuprun.Run(ctx, s, backuprun.Backup{Paths: []string{dir}})
 		must(err)
 	}
 	exclude, err := snapshot.NewMatcher([]string{"*.key"}, nil)

@@ -20,6 +20,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -60,7 +61,7 @@ func (m moving) run(move bool) *carry.Copy {
 	}
 	must(m.t, err)
 	_, err = plan.CheckPresent(ctx)
-	must(m.t, errors.Join(err, plan.Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {})))
+	must(m.t, errors.Join(err, plan.Run(ctx, backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {})))
 	var copies []history.Link
 	for _, made := range plan.Copies() {
 		copies = append(copies, made.Link)
@@ -87,12 +88,12 @@ func (m moving) shardsOver(size int) map[string][]byte {
 func (m moving) put(texts ...string) {
 	s := m.old.ReadyToCarry()
 	defer s.Close()
-	var b vault.Backup
+	var b backuprun.Backup
 	for i, text := range texts {
 		open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
 		b.Objects = append(b.Objects, snapshot.NamedStream{Name: string(rune('a' + i)), Open: open})
 	}
-	_, err := s.Backup(m.t.Context(), b)
+	_, err := backuprun.Run(m.t.Context(), s, b)
 	must(m.t, err)
 }
 

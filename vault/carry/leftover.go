@@ -8,6 +8,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/segments"
 )
 
@@ -35,7 +36,7 @@ func (r *Rewrite) findLeftover(ctx context.Context) error {
 
 // retiredEarlier returns the retired segments of deletedOriginals.
 func (r *Rewrite) retiredEarlier(ctx context.Context) (out []numbered, err error) {
-	retired := r.s.Retired()
+	retired := backuprun.Retired(r.s)
 	if len(retired) == 0 {
 		return nil, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 )
 
@@ -147,8 +148,8 @@ func (r *Rewrite) With(actions ...Action) []*Finding {
 // Run makes and verifies the replacements with the settings of b. Begin must have been called. Each Replace
 // becomes Replaced, or Unknown if its data cannot be read, unless a request, a veto or a strict hold has come
 // meanwhile. Only after a nil error, when the replacements have their originals' holds, may Replaced and Drop go.
-func (r *Rewrite) Run(ctx context.Context, b vault.Backup) error {
-	if err := r.s.Retire(r.barred); err != nil {
+func (r *Rewrite) Run(ctx context.Context, b backuprun.Backup) error {
+	if err := backuprun.Retire(r.s, r.barred); err != nil {
 		return err
 	}
 	for _, f := range r.With(Replace) {
@@ -188,16 +189,16 @@ func (r *Rewrite) Run(ctx context.Context, b vault.Backup) error {
 	return r.saveTrace()
 }
 
-func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (catalog.Snapshot, error) {
+func (r *Rewrite) replace(ctx context.Context, b backuprun.Backup, f *Finding) (catalog.Snapshot, error) {
 	v, err := r.s.Catalog.Read(ctx, f.Snapshot, nil)
 	if err != nil {
 		return catalog.Snapshot{}, err
 	}
 	defer v.Close()
-	b.Carry = vault.CarryOf(v, snapshot.Compacted, nil) // it only shares a segment
+	b.Carry = backuprun.CarryOf(v, snapshot.Compacted, nil) // it only shares a segment
 	if f.Matches > 0 {
 		omitted, omit := f.Snapshot.Info.OmitMore()
-		b.Carry = vault.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool {
+		b.Carry = backuprun.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool {
 			goes := r.exclude.Excludes(at)
 			if goes {
 				omit(at)
@@ -207,7 +208,7 @@ func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (cata
 		b.Carry.Info.Omitted = omitted
 	}
 	b.Carry.Barred, b.Carry.KeepSource = r.barred, true
-	made, err := r.s.Backup(ctx, b)
+	made, err := backuprun.Run(ctx, r.s, b)
 	if err != nil {
 		return catalog.Snapshot{}, err
 	}

@@ -10,9 +10,10 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 )
 
@@ -38,7 +39,7 @@ func TestRepeatedCopyLooksForItsData(t *testing.T) {
 		}
 		return plan
 	}
-	if err := expect(0, 0, false).Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {}); err != nil {
+	if err := expect(0, 0, false).Run(ctx, backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {}); err != nil {
 		t.Fatal(err)
 	}
 	expect(1, 0, false)
@@ -48,17 +49,17 @@ func TestRepeatedCopyLooksForItsData(t *testing.T) {
 	expect(0, 1, true)
 
 	for range 2 {
-		if _, err := from.Backup(ctx, vault.Backup{Paths: []string{dir}}); err != nil {
+		if _, err := backuprun.Run(ctx, from, backuprun.Backup{Paths: []string{dir}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	copied := 0
-	err := expect(0, 1, true).Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {
+	err := expect(0, 1, true).Run(ctx, backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {
 		if copied++; copied == 2 {
 			clienttest.RemoveShards(t, n, n.Names()[:3])
 		}
 	})
-	if !errors.Is(err, vault.ErrLostMeanwhile) {
+	if !errors.Is(err, check.ErrLostMeanwhile) {
 		t.Errorf("holders lost during the run: %v", err)
 	}
 }
@@ -80,7 +81,7 @@ func TestRewrittenCopyHidesNoLossOfTheWholeOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = plan.CheckPresent(ctx)
-		if err := errors.Join(err, plan.Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {})); err != nil {
+		if err := errors.Join(err, plan.Run(ctx, backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {})); err != nil {
 			t.Fatal(err)
 		}
 		return len(plan.Skipped)

@@ -14,6 +14,7 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
@@ -169,7 +170,7 @@ func (r *Verifier) CheckMargin(ctx context.Context) error {
 	if len(r.needed) == 0 {
 		return nil
 	}
-	d, err := r.s.DurabilityOf(ctx, r.needed)
+	d, err := backuprun.DurabilityOf(ctx, r.s, r.needed)
 	if err == nil && d.MinShards < d.Safe {
 		return ErrThin
 	}

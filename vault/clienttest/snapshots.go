@@ -9,6 +9,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica/poll"
 )
@@ -24,14 +25,14 @@ func WriteRandom(t testing.TB, path string, size int) {
 }
 
 // Backup backs up paths in a session of its own.
-func (m *Merchant) Backup(paths ...string) vault.Result {
+func (m *Merchant) Backup(paths ...string) backuprun.Result {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
 	if _, err := s.Begin(m.T.Context()); err != nil {
 		m.T.Fatal(err)
 	}
-	r, err := s.Backup(m.T.Context(), vault.Backup{Paths: paths, Program: "test"})
+	r, err := backuprun.Run(m.T.Context(), s, backuprun.Backup{Paths: paths, Program: "test"})
 	if err != nil {
 		m.T.Fatal(err)
 	}
@@ -107,7 +108,7 @@ func CarryNamed(t *testing.T, s *vault.Session, ref string, why snapshot.Reason,
 	t.Helper()
 	v := ReadNamed(t, s, ref)
 	defer v.Close()
-	r, err := s.Backup(t.Context(), vault.Backup{Carry: vault.CarryOf(v, why, func(_ string, n *snapshot.Node) bool { return string(n.Name) == without })})
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Carry: backuprun.CarryOf(v, why, func(_ string, n *snapshot.Node) bool { return string(n.Name) == without })})
 	if err != nil {
 		t.Fatal(err)
 	}

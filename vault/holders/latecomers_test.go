@@ -21,6 +21,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/replica/straggler"
 )
@@ -84,13 +85,13 @@ func greetAll(t *testing.T, s *vault.Session) {
 	})
 }
 
-func backUp(t *testing.T, s *vault.Session, from io.Reader) vault.Result {
+func backUp(t *testing.T, s *vault.Session, from io.Reader) backuprun.Result {
 	t.Helper()
 	defer s.Close()
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.Backup(t.Context(), vault.Backup{Name: "dump", Stream: from})
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "dump", Stream: from})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"holdfast/health/lossalarm"
 	"holdfast/snapshot"
 	"holdfast/snapshot/loss"
+	"holdfast/vault/backuprun"
 )
 
 // SuddenLoss is an open loss in a source of backups, or in a bucket.
@@ -41,7 +42,7 @@ func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	if !health.Has(g.Concerns, lossalarm.SuddenLoss) {
 		return
 	}
-	losses, _ := g.s.Losses(ctx)
+	losses, _ := backuprun.Losses(ctx, g.s)
 	for _, l := range losses {
 		one := SuddenLoss{
 			Key: lossalarm.InSource(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Host: l.Newest.Info.Host, Paths: fewPaths(l.Newest.Names()),

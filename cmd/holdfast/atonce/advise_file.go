@@ -13,6 +13,7 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 )
 
@@ -53,7 +54,7 @@ func (v *adviser) largeFile(ctx context.Context) (bool, error) {
 
 // warnOfLosses precedes the name of a file that is gone from its source: an accident or a thief may have deleted it.
 func (v *adviser) warnOfLosses(ctx context.Context) {
-	losses, err := v.session.Losses(ctx)
+	losses, err := backuprun.Losses(ctx, v.session)
 	if err != nil {
 		v.app.Warn("it is not known whether this concerns a sudden loss: %v", err)
 	} else if len(losses) > 0 {

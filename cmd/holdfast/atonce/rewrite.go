@@ -7,6 +7,7 @@ import (
 	"holdfast/health/lossalarm"
 	"holdfast/internal/prose"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 )
 
@@ -44,7 +45,7 @@ func (o *Owner) DeleteRewritten(ctx context.Context, s *vault.Session, old []cat
 
 // warnOfRewrittenLosses shows the alarms that only the person can end, since their files may be gone for good.
 func (o *Owner) warnOfRewrittenLosses(ctx context.Context, s *vault.Session) {
-	losses, _ := s.Losses(ctx) // AgreeToRewrite has warned if they cannot be read
+	losses, _ := backuprun.Losses(ctx, s) // AgreeToRewrite has warned if they cannot be read
 	for _, l := range losses {
 		if l.Last.Rewrites() > 0 {
 			o.app.Warn("%s", lossalarm.InSource(l))

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/deletion/requests"
 )
@@ -138,7 +139,7 @@ func (k *stakes) addHolds(s *vault.Session, d Deletion) {
 
 // addLosses takes a function that names the snapshot from before a loss, and reports whether it goes.
 func (k *stakes) addLosses(ctx context.Context, s *vault.Session, ends func(catalog.Loss) (id string, goes bool)) {
-	losses, err := s.Losses(ctx)
+	losses, err := backuprun.Losses(ctx, s)
 	if err != nil {
 		k.warn("it is not known whether this concerns a sudden loss: %v", err)
 	}

@@ -19,7 +19,7 @@ import (
 	"holdfast/internal/system/shell"
 	"holdfast/snapshot"
 	"holdfast/snapshot/ignorefile"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
 )
 
@@ -87,9 +87,9 @@ func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.Bac
 
 // backupConfig turns flags into what to back up. The function that it returns
 // closes what was opened.
-func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags) (vault.Backup, func(), error) {
+func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags) (backuprun.Backup, func(), error) {
 	nothing := func() {}
-	b := vault.Backup{Host: f.Host, Tags: f.Tags, Program: "holdfast " + cli.Version(), Force: f.Force, AllowEmpty: f.AllowEmpty, CountChanges: a.LikeRestic()}
+	b := backuprun.Backup{Host: f.Host, Tags: f.Tags, Program: "holdfast " + cli.Version(), Force: f.Force, AllowEmpty: f.AllowEmpty, CountChanges: a.LikeRestic()}
 	b.SmallChunks = f.SmallChunks()
 	if f.Command || f.StdinName != "" {
 		return streamConfig(ctx, a, b, args, f)
@@ -126,7 +126,7 @@ func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.
 	return b, nothing, err
 }
 
-func streamConfig(ctx context.Context, a *cli.App, b vault.Backup, args []string, f backupflags.BackupFlags) (vault.Backup, func(), error) {
+func streamConfig(ctx context.Context, a *cli.App, b backuprun.Backup, args []string, f backupflags.BackupFlags) (backuprun.Backup, func(), error) {
 	nothing := func() {}
 	if f.StdinName == "" {
 		return b, nothing, exit.Usagef("--stdin-name is needed: the file name under which the stream is stored")

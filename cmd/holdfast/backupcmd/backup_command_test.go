@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/backupflags"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // A dump does not begin before it is read: databases give up one that waits for another backup.
@@ -19,7 +19,7 @@ func TestCommandWaitsForItsReader(t *testing.T) {
 		t.Skip(err)
 	}
 	f := backupflags.BackupFlags{StdinName: "dump", Command: true}
-	b, stop, err := streamConfig(t.Context(), (&cli.App{Err: io.Discard}), vault.Backup{}, []string{"echo", "rows"}, f)
+	b, stop, err := streamConfig(t.Context(), (&cli.App{Err: io.Discard}), backuprun.Backup{}, []string{"echo", "rows"}, f)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestCommandWaitsForItsReader(t *testing.T) {
 	if text, err := io.ReadAll(b.Stream); err != nil || string(text) != "rows\n" {
 		t.Errorf("%q, %v", text, err)
 	}
-	if _, _, err := streamConfig(t.Context(), (&cli.App{}), vault.Backup{}, []string{"no such command"}, f); exit.Explain(err).Exit != exit.Usage {
+	if _, _, err := streamConfig(t.Context(), (&cli.App{}), backuprun.Backup{}, []string{"no such command"}, f); exit.Explain(err).Exit != exit.Usage {
 		t.Error(err)
 	}
 }

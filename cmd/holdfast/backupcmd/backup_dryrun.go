@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 )
 
@@ -105,7 +106,7 @@ func openForDryRun(ctx context.Context, a *cli.App) (*vault.Session, error) {
 
 // compareDryRun has a dry run count changes for restic's JSON. A dry run needs no vault, so a failure, also
 // one to open it, costs only the counts. Done is for after the walk.
-func compareDryRun(ctx context.Context, a *cli.App, s *vault.Session, b *vault.Backup, err error) (done func()) {
+func compareDryRun(ctx context.Context, a *cli.App, s *vault.Session, b *backuprun.Backup, err error) (done func()) {
 	warn := func(err error) {
 		if err != nil {
 			a.Warn("changes are not counted: the previous snapshot cannot be read: %v", err)
@@ -117,7 +118,7 @@ func compareDryRun(ctx context.Context, a *cli.App, s *vault.Session, b *vault.B
 		st, failed := s.Sync(ctx)
 		if err = failed; err == nil {
 			a.WarnStanding(st)
-			previous, closeTree, err = s.OpenPrevious(ctx, *b)
+			previous, closeTree, err = backuprun.OpenPrevious(ctx, s, *b)
 		}
 	}
 	if err != nil {

@@ -9,12 +9,12 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
 )
 
 // tellSources says what a backup, or its dry run, has found wrong with its sources. The error is about the unread ones.
-func tellSources(a *cli.App, r vault.Result, ifEmpty string) error {
+func tellSources(a *cli.App, r backuprun.Result, ifEmpty string) error {
 	for _, p := range r.Snapshot.Emptied {
 		if !isUnread(p, r.Unread) || len(r.Notes.Stalled) == 0 {
 			a.Warn("%s held files in the last snapshot and holds none now", cli.FileName(p))
@@ -36,24 +36,24 @@ func backupEnd(a *cli.App, req backup.Request, r backup.Result) error {
 	unread := tellSources(a, r.Result, "the snapshot is empty")
 	torn := tellTornDatabases(a, req, r)
 	switch r.Outcome() {
-	case vault.OutcomeUnread, vault.OutcomeTorn:
+	case backuprun.OutcomeUnread, backuprun.OutcomeTorn:
 		failure := cmp.Or(unread, torn)
 		if len(r.Snapshot.Emptied) == 0 && r.Durability.MinShards >= r.Durability.Safe {
 			return jobs.UnreadError{Err: failure}
 		}
 		return failure
-	case vault.OutcomeEmptied:
+	case backuprun.OutcomeEmptied:
 		return exit.WithHint(snaps.ErrEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
-	case vault.OutcomeThin:
+	case backuprun.OutcomeThin:
 		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
-	case vault.OutcomeAway:
+	case backuprun.OutcomeAway:
 		a.Warn("%s", awayText(a, r.Result))
 	}
 	return nil
 }
 
 // awayText says what is still to be placed, and whether that happens by itself.
-func awayText(a *cli.App, r vault.Result) string {
+func awayText(a *cli.App, r backuprun.Result) string {
 	if a.ErrHidesNetwork() {
 		return "some spare data is still to be written, and the snapshot is safe until then; holdfast status says what the disks need"
 	}

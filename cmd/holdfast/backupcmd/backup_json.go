@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // currentFiles are those that a backup is reading.
@@ -42,7 +43,7 @@ func (c *currentFiles) list() []string {
 
 // followFiles has the backup report the files that it reads, and with -vv those that it excludes or finds
 // unchanged. Only a dry run reports changes here: changesSince lists those of a backup.
-func followFiles(a *cli.App, b *vault.Backup, dryRun bool) *currentFiles {
+func followFiles(a *cli.App, b *backuprun.Backup, dryRun bool) *currentFiles {
 	current := &currentFiles{paths: map[string]time.Time{}}
 	if a.Verbose >= 2 {
 		current.took = map[string]time.Duration{}
@@ -63,12 +64,12 @@ func followFiles(a *cli.App, b *vault.Backup, dryRun bool) *currentFiles {
 
 // changesSince returns restic's counts of changes since the previous snapshot, or nil, and lists the items
 // for -vv. The comparison fetches folders again, so it is made only if it was asked for.
-func changesSince(ctx context.Context, a *cli.App, s *vault.Session, r vault.Result, read *currentFiles) *snapshot.Changes {
+func changesSince(ctx context.Context, a *cli.App, s *vault.Session, r backuprun.Result, read *currentFiles) *snapshot.Changes {
 	if a.Verbose < 2 && (!a.LikeRestic() || !a.JSON || r.Snapshot.Changes != nil) {
 		return r.Snapshot.Changes
 	}
 	added, changed := map[snapshot.Type]int64{}, map[snapshot.Type]int64{}
-	err := s.SincePrevious(ctx, r, func(path string, n *snapshot.Node, existed bool) {
+	err := backuprun.SincePrevious(ctx, s, r, func(path string, n *snapshot.Node, existed bool) {
 		count, action := added, "new"
 		if existed {
 			count, action = changed, "modified"

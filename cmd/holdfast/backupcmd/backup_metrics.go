@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/textfile"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/news"
 )
@@ -14,7 +14,7 @@ import (
 // whole or not at all. It is written only when there is a snapshot: so the time in it
 // grows old when backups fail. What is news, and the other
 // sources, are left out where they could not be seen (nil).
-func WriteMetrics(path string, b vault.Backup, r vault.Result, took time.Duration, news []news.News, sources []catalog.Source) error {
+func WriteMetrics(path string, b backuprun.Backup, r backuprun.Result, took time.Duration, news []news.News, sources []catalog.Source) error {
 	f, s, source := textfile.File{}, r.Snapshot.Stats, sourceName(b, r)
 	labels := textfile.Label("source", source)
 	set := func(name, help string, value float64) { f.Set("holdfast_backup_"+name, help, labels, value) }
@@ -37,7 +37,7 @@ func WriteMetrics(path string, b vault.Backup, r vault.Result, took time.Duratio
 }
 
 // sourceName names what was backed up: the host, and the paths or the stream.
-func sourceName(b vault.Backup, r vault.Result) string {
+func sourceName(b backuprun.Backup, r backuprun.Result) string {
 	what := strings.Join(b.Paths, " ")
 	if b.Stream != nil {
 		what = b.Name

@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/backupcmd"
 	"holdfast/internal/dev/reference"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/news"
 )
@@ -22,8 +22,8 @@ import (
 // Prometheus reads, whatever a path holds.
 func TestBackupMetrics(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.prom")
-	r := vault.Result{Snapshot: snapshot.Snapshot{Host: "web-01"}}
-	if err := backupcmd.WriteMetrics(path, vault.Backup{Paths: []string{"/srv/a \"b\"\n\\c", "/srv/\xff"}}, r, 1500*time.Millisecond, []news.News{{Kind: news.NewsRequest, Open: true}, {Kind: news.NewsCharter}}, nil); err != nil {
+	r := backuprun.Result{Snapshot: snapshot.Snapshot{Host: "web-01"}}
+	if err := backupcmd.WriteMetrics(path, backuprun.Backup{Paths: []string{"/srv/a \"b\"\n\\c", "/srv/\xff"}}, r, 1500*time.Millisecond, []news.News{{Kind: news.NewsRequest, Open: true}, {Kind: news.NewsCharter}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(path)
@@ -51,7 +51,7 @@ func TestBackupMetrics(t *testing.T) {
 
 func TestMetricReference(t *testing.T) {
 	path, later := filepath.Join(t.TempDir(), "shop.prom"), time.Unix(2e9, 0)
-	if err := backupcmd.WriteMetrics(path, vault.Backup{}, vault.Result{}, 0, []news.News{}, []catalog.Source{{Due: later, Ended: later}}); err != nil {
+	if err := backupcmd.WriteMetrics(path, backuprun.Backup{}, backuprun.Result{}, 0, []news.News{}, []catalog.Source{{Due: later, Ended: later}}); err != nil {
 		t.Fatal(err)
 	}
 	reference.CheckTextfile(t, "backup", path)

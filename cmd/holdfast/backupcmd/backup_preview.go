@@ -6,7 +6,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // includedMessage is printed by backup --dry-run -v for each item that would be backed up.
@@ -21,7 +21,7 @@ type includedMessage struct {
 func (includedMessage) MessageType() string { return "included_item" }
 
 // listPreview has a dry run list each item as the walk comes to it. A folder follows its content.
-func listPreview(a *cli.App, b *vault.Backup) {
+func listPreview(a *cli.App, b *backuprun.Backup) {
 	b.Archive.Progress = func(e snapshot.Event) {
 		name := visible.Name(e.Path)
 		if e.Type == snapshot.Dir {

@@ -7,11 +7,11 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // printBackup sums up a backup that was acknowledged. Changes is nil if they were not counted.
-func printBackup(a *cli.App, b vault.Backup, r vault.Result, took time.Duration, changes *snapshot.Changes) {
+func printBackup(a *cli.App, b backuprun.Backup, r backuprun.Result, took time.Duration, changes *snapshot.Changes) {
 	s, d, m := r.Snapshot.Stats, r.Durability, summaryOf(b, r, took, changes)
 	if a.JSON {
 		a.Emit(m)
@@ -30,7 +30,7 @@ func printBackup(a *cli.App, b vault.Backup, r vault.Result, took time.Duration,
 	}
 }
 
-func summaryOf(b vault.Backup, r vault.Result, took time.Duration, changes *snapshot.Changes) backupSummaryMessage {
+func summaryOf(b backuprun.Backup, r backuprun.Result, took time.Duration, changes *snapshot.Changes) backupSummaryMessage {
 	s := r.Snapshot.Stats
 	m := backupSummaryMessage{
 		SnapshotID: r.ID(), totals: totalsOf(s, r.Notes, changes), Dirs: s.Dirs,
@@ -55,7 +55,7 @@ func summaryOf(b vault.Backup, r vault.Result, took time.Duration, changes *snap
 }
 
 // plainlyDurable is durableText for a terminal.
-func plainlyDurable(d vault.Durability, onStore bool) string {
+func plainlyDurable(d backuprun.Durability, onStore bool) string {
 	if d.MinShards < d.K {
 		return "not durable: some of its data is out of reach, and cannot be restored now"
 	}
@@ -66,7 +66,7 @@ func plainlyDurable(d vault.Durability, onStore bool) string {
 }
 
 // durableText says "durable" only if every segment of the snapshot can be rebuilt now.
-func durableText(d vault.Durability) string {
+func durableText(d backuprun.Durability) string {
 	if d.MinShards < d.K {
 		return fmt.Sprintf("not durable: some of its data has %d of %d shards within reach, and %d are needed", d.MinShards, d.N, d.K)
 	}

@@ -3,13 +3,13 @@ package backupcmd
 import (
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 )
 
 // nameSmallChunks names the setting once for each job, and once for plain backups, where a person may read it.
-func nameSmallChunks(a *cli.App, h local.Home, r vault.Result) {
+func nameSmallChunks(a *cli.App, h local.Home, r backuprun.Result) {
 	if !r.SmallChunksUnused || a.Quiet || a.JSON {
 		return
 	}

@@ -5,7 +5,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // events keeps what a backup emits until its progress bars have gone.
@@ -49,7 +49,7 @@ func tellNewKeys(a *cli.App, paths []string) {
 }
 
 // tellLateStalls names the mounts that have stopped answering after all their files were read.
-func tellLateStalls(a *cli.App, r vault.Result) {
+func tellLateStalls(a *cli.App, r backuprun.Result) {
 	if r.Snapshot.Stats.Unread > 0 {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/prose"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 )
 
@@ -22,7 +22,7 @@ type checkpoints struct {
 }
 
 // WatchCheckpoints adds itself to what is to be backed up.
-func WatchCheckpoints(a *cli.App, b *vault.Backup, bars *progress.Bar) *checkpoints {
+func WatchCheckpoints(a *cli.App, b *backuprun.Backup, bars *progress.Bar) *checkpoints {
 	c := &checkpoints{app: a, bars: bars}
 	b.Checkpoint, b.Continues = c.made, c.continues
 	return c

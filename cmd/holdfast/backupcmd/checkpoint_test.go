@@ -17,7 +17,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/history"
@@ -27,12 +27,12 @@ import (
 func TestExplainInterruptedBackup(t *testing.T) {
 	id := ident.SumDagCBOR([]byte("entry"))
 	for _, c := range []struct {
-		i             vault.Interrupted
+		i             backuprun.Interrupted
 		message, hint string
 	}{
-		{vault.Interrupted{Err: context.Canceled}, "before a checkpoint was made", "run the same command again"},
-		{vault.Interrupted{Err: context.Canceled, Last: id, Kept: true}, "checkpoint " + id.Hex()[:8] + " keeps what was placed", "the same command continues"},
-		{vault.Interrupted{Err: context.Canceled, Last: id}, "keeps what was sent before it", "the same command continues"},
+		{backuprun.Interrupted{Err: context.Canceled}, "before a checkpoint was made", "run the same command again"},
+		{backuprun.Interrupted{Err: context.Canceled, Last: id, Kept: true}, "checkpoint " + id.Hex()[:8] + " keeps what was placed", "the same command continues"},
+		{backuprun.Interrupted{Err: context.Canceled, Last: id}, "keeps what was sent before it", "the same command continues"},
 	} {
 		got := exit.Explain(exit.InterruptedError{Err: exit.Checkpointed{Err: fmt.Errorf("x: %w", &c.i), Last: id.Hex()[:8]}})
 		if got.Exit != exit.Interrupted || !strings.Contains(got.Message, c.message) || !strings.Contains(got.Hint, c.hint) {
@@ -79,7 +79,7 @@ func TestCheckpointIsTold(t *testing.T) {
 	for _, json := range []bool{false, true} {
 		var out bytes.Buffer
 		a := &cli.App{Out: &out, Err: &out, JSON: json}
-		var b vault.Backup
+		var b backuprun.Backup
 		c := backupcmd.WatchCheckpoints(a, &b, &progress.Bar{App: a})
 		b.Continues(s)
 		b.Checkpoint(s)

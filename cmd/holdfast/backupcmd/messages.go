@@ -5,7 +5,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // totals are the fields that the summaries of a backup and of its dry run share.
@@ -71,17 +71,17 @@ type backupSummaryMessage struct {
 	TreeBlobs       int64 `json:"tree_blobs"`
 	Segments        int   `json:"segments"`
 
-	Outcome       vault.Outcome    `json:"outcome"`
-	Complete      bool             `json:"complete"` // all shards are placed, and all members have the certificate
-	Durability    vault.Durability `json:"durability"`
-	SafeShards    int              `json:"safe_shards"` // of each segment, for a safe margin
-	Members       int              `json:"members"`
-	MembersAcked  int              `json:"members_acked"`
-	Law           []string         `json:"law"`     // holders with more shards than may be lost together
-	Emptied       []string         `json:"emptied"` // paths that held files before and hold none now
-	EmptiedBase64 []string         `json:"emptied_b64,omitempty"`
-	Torn          []string         `json:"torn_databases,omitempty"` // they may be torn, and are neither dumped nor declined
-	TornBase64    []string         `json:"torn_databases_b64,omitempty"`
+	Outcome       backuprun.Outcome    `json:"outcome"`
+	Complete      bool                 `json:"complete"` // all shards are placed, and all members have the certificate
+	Durability    backuprun.Durability `json:"durability"`
+	SafeShards    int                  `json:"safe_shards"` // of each segment, for a safe margin
+	Members       int                  `json:"members"`
+	MembersAcked  int                  `json:"members_acked"`
+	Law           []string             `json:"law"`     // holders with more shards than may be lost together
+	Emptied       []string             `json:"emptied"` // paths that held files before and hold none now
+	EmptiedBase64 []string             `json:"emptied_b64,omitempty"`
+	Torn          []string             `json:"torn_databases,omitempty"` // they may be torn, and are neither dumped nor declined
+	TornBase64    []string             `json:"torn_databases_b64,omitempty"`
 }
 
 // MessageType implements cli.Message.

@@ -20,7 +20,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/object"
 )
 
@@ -42,7 +42,7 @@ func PutCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer r.Close()
-			return put(c.Context(), a, vault.Backup{Name: name, Stream: r, Object: true, AllowEmpty: allowEmpty || args[0] != "-"}, args)
+			return put(c.Context(), a, backuprun.Backup{Name: name, Stream: r, Object: true, AllowEmpty: allowEmpty || args[0] != "-"}, args)
 		},
 	}
 	a.LineFlags(c)
@@ -71,7 +71,7 @@ func openObject(a *cli.App, arg string) (io.ReadCloser, string, error) {
 // putAll stores several files as objects of one snapshot. All are looked at before the first
 // is stored.
 func putAll(ctx context.Context, a *cli.App, args []string) error {
-	var b vault.Backup
+	var b backuprun.Backup
 	taken := map[string]bool{}
 	for _, arg := range args {
 		if arg == "-" {
@@ -95,7 +95,7 @@ func putAll(ctx context.Context, a *cli.App, args []string) error {
 }
 
 // put stores what b says, and prints the CID of each of the files that were named.
-func put(ctx context.Context, a *cli.App, b vault.Backup, args []string) error {
+func put(ctx context.Context, a *cli.App, b backuprun.Backup, args []string) error {
 	s, err := a.OpenToAdd(ctx)
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func put(ctx context.Context, a *cli.App, b vault.Backup, args []string) error {
 	b.Program, b.Count, b.Archive = "holdfast "+cli.Version(), count, snapshot.ArchiveOptions{Counters: files}
 	bars.Over(s)
 	kept := WatchCheckpoints(a, &b, bars)
-	result, err := s.Backup(ctx, b)
+	result, err := backuprun.Run(ctx, s, b)
 	bars.Close()
 	if err != nil {
 		return announce.TellNewsDespite(ctx, a, s, "", kept.Explain(err))
@@ -212,13 +212,13 @@ func (objectMessage) MessageType() string { return "object" }
 
 // putMessage is printed by put at its end.
 type putMessage struct {
-	CID        ident.CID        `json:"cid"` // of the first object
-	SnapshotID string           `json:"snapshot_id"`
-	Bytes      int64            `json:"total_bytes_processed"`
-	Seconds    float64          `json:"total_duration"`
-	Durability vault.Durability `json:"durability"`
-	Law        []string         `json:"law"`      // who holds more shards than may be lost together
-	Complete   bool             `json:"complete"` // every shard is placed, and every member has the certificate
+	CID        ident.CID            `json:"cid"` // of the first object
+	SnapshotID string               `json:"snapshot_id"`
+	Bytes      int64                `json:"total_bytes_processed"`
+	Seconds    float64              `json:"total_duration"`
+	Durability backuprun.Durability `json:"durability"`
+	Law        []string             `json:"law"`      // who holds more shards than may be lost together
+	Complete   bool                 `json:"complete"` // every shard is placed, and every member has the certificate
 }
 
 func (putMessage) MessageType() string { return "summary" }

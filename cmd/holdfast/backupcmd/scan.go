@@ -9,7 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // scan finds the end of a backup's progress bar. It takes the totals of the previous snapshot. Only if there is none, or
@@ -23,7 +23,7 @@ type scan struct {
 }
 
 // startScan sets b.Expects. The backup must have its Counters.
-func startScan(ctx context.Context, a *cli.App, b *vault.Backup) *scan {
+func startScan(ctx context.Context, a *cli.App, b *backuprun.Backup) *scan {
 	s := &scan{done: b.Archive.Counters, stop: func() {}}
 	if b.Stream != nil || a.Quiet || a.NoScan {
 		return s

@@ -14,11 +14,11 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/snapshot"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // startScanAfter starts the scan of a backup whose predecessor has counted so much.
-func startScanAfter(t *testing.T, a *cli.App, b vault.Backup, last snapshot.Stats) *scan {
+func startScanAfter(t *testing.T, a *cli.App, b backuprun.Backup, last snapshot.Stats) *scan {
 	t.Helper()
 	b.Archive.Counters = new(snapshot.Counters)
 	s := startScan(t.Context(), a, &b)
@@ -37,16 +37,16 @@ func TestScan(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		app    *cli.App
-		backup vault.Backup
+		backup backuprun.Backup
 		wait   time.Duration
 		want   int64
 	}{
-		"a program, at once":  {&cli.App{JSON: true}, vault.Backup{Paths: []string{dir}}, 900 * time.Millisecond, 0},
-		"a program, later":    {&cli.App{JSON: true}, vault.Backup{Paths: []string{dir}}, 1100 * time.Millisecond, 1000},
-		"a pipe, at once":     {&cli.App{}, vault.Backup{Paths: []string{dir}}, 14 * time.Second, 0},
-		"a pipe, later":       {&cli.App{}, vault.Backup{Paths: []string{dir}}, 16 * time.Second, 1000},
-		"nobody wants to see": {&cli.App{Quiet: true}, vault.Backup{Paths: []string{dir}}, time.Hour, 0},
-		"a stream":            {&cli.App{JSON: true}, vault.Backup{Stream: new(bytes.Buffer)}, time.Hour, 0},
+		"a program, at once":  {&cli.App{JSON: true}, backuprun.Backup{Paths: []string{dir}}, 900 * time.Millisecond, 0},
+		"a program, later":    {&cli.App{JSON: true}, backuprun.Backup{Paths: []string{dir}}, 1100 * time.Millisecond, 1000},
+		"a pipe, at once":     {&cli.App{}, backuprun.Backup{Paths: []string{dir}}, 14 * time.Second, 0},
+		"a pipe, later":       {&cli.App{}, backuprun.Backup{Paths: []string{dir}}, 16 * time.Second, 1000},
+		"nobody wants to see": {&cli.App{Quiet: true}, backuprun.Backup{Paths: []string{dir}}, time.Hour, 0},
+		"a stream":            {&cli.App{JSON: true}, backuprun.Backup{Stream: new(bytes.Buffer)}, time.Hour, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestScanTakesPreviousTotals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := startScanAfter(t, &cli.App{JSON: true}, vault.Backup{Paths: []string{dir}}, snapshot.Stats{Files: 200, Bytes: 500})
+				s := startScanAfter(t, &cli.App{JSON: true}, backuprun.Backup{Paths: []string{dir}}, snapshot.Stats{Files: 200, Bytes: 500})
 				defer s.stop()
 				synctest.Wait()
 				if s.files() != 200 || s.bytes() != 500 {
@@ -102,7 +102,7 @@ func TestScanTellsItsEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		s := startScanAfter(t, a, vault.Backup{Paths: []string{"scan_test.go"}}, snapshot.Stats{Files: 5, Bytes: 5})
+		s := startScanAfter(t, a, backuprun.Backup{Paths: []string{"scan_test.go"}}, snapshot.Stats{Files: 5, Bytes: 5})
 		<-time.After(2 * patience(a))
 		s.stop()
 	})

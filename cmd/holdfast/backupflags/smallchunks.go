@@ -3,7 +3,7 @@ package backupflags
 import (
 	"github.com/spf13/pflag"
 
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // smallChunksFlag is --small-chunks, whose default depends on the vault.
@@ -19,12 +19,12 @@ func (f *smallChunksFlag) add(fl *pflag.FlagSet) {
 }
 
 // SmallChunks returns what the flags say.
-func (f *BackupFlags) SmallChunks() vault.SmallChunks {
+func (f *BackupFlags) SmallChunks() backuprun.SmallChunks {
 	switch {
 	case f.smallChunks.flag == nil || !f.smallChunks.flag.Changed:
-		return vault.SmallChunksInOwnStore
+		return backuprun.SmallChunksInOwnStore
 	case f.smallChunks.isOn:
-		return vault.SmallChunksOn
+		return backuprun.SmallChunksOn
 	}
-	return vault.SmallChunksOff
+	return backuprun.SmallChunksOff
 }

@@ -18,6 +18,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/node/ownstore"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/carry/compact"
 	"holdfast/vault/local"
@@ -127,7 +128,7 @@ func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string,
 		if _, err := s.Begin(ctx); err != nil {
 			return err
 		}
-		return progress.Carrying(ctx, a, s, func(b vault.Backup) (err error) {
+		return progress.Carrying(ctx, a, s, func(b backuprun.Backup) (err error) {
 			old, err = plan.Run(ctx, s, b)
 			return err
 		})

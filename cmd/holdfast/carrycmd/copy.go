@@ -16,8 +16,10 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/datakind"
 	"holdfast/vault/replica/poll"
 )
@@ -112,8 +114,8 @@ func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
 	}
 	made := map[string]string{}
 	if !f.dryRun {
-		err = progress.Carrying(ctx, a, to, func(b vault.Backup) error {
-			return plan.Run(ctx, b, func(snap catalog.Snapshot, r vault.Result) {
+		err = progress.Carrying(ctx, a, to, func(b backuprun.Backup) error {
+			return plan.Run(ctx, b, func(snap catalog.Snapshot, r backuprun.Result) {
 				made[snap.ID()], thin = r.ID(), thin || r.Durability.MinShards < r.Durability.Safe
 			})
 		})
@@ -141,7 +143,7 @@ func endCopy(a *cli.App, plan *carry.Copy, err, stale error) error {
 	switch {
 	case errors.Is(err, carry.ErrLeaving):
 		return exit.WithHint(err, exit.Unread, "keep the originals; the same command copies them again")
-	case errors.Is(err, vault.ErrLostMeanwhile):
+	case errors.Is(err, check.ErrLostMeanwhile):
 		return exit.WithHint(err, exit.Unread, "keep the originals; the same command names each copy that is out of reach")
 	case err != nil:
 		return err

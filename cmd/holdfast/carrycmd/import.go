@@ -17,9 +17,10 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/carry/restic"
+	"holdfast/vault/check"
 	"holdfast/vault/object"
 )
 
@@ -104,7 +105,7 @@ func importRestic(ctx context.Context, a *cli.App, m *restic.Import, all []resti
 		a.WarnIfCannotAdd(s)
 	}
 	count, tally := &object.Counters{}, ImportTally{States: map[restic.State]int{}}
-	m.To, m.Backup = s, vault.Backup{Program: "holdfast " + cli.Version(), Count: count}
+	m.To, m.Backup = s, backuprun.Backup{Program: "holdfast " + cli.Version(), Count: count}
 	bars := progress.Start(ctx, a, []progress.Stage{{Name: "read", Done: m.Read.Load, Total: func() int64 { return 0 }}, {Name: "place", Done: count.Placed.Load, Total: count.Coded.Load}}, nil)
 	bars.Over(s)
 	err = m.Run(ctx, all, func(o restic.Outcome) {
@@ -143,7 +144,7 @@ func (t *ImportTally) CutShort(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return exit.WithHint(context.Cause(ctx), exit.Interrupted, hint)
 	}
-	if errors.Is(err, vault.ErrLostMeanwhile) {
+	if errors.Is(err, check.ErrLostMeanwhile) {
 		return exit.WithHint(err, exit.Unread, "keep the repository; the same command imports again what is out of reach")
 	}
 	if errors.Is(err, carry.ErrLeaving) {

@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/deletion/forget"
 	"holdfast/vault/deletion/requests"
@@ -129,7 +130,7 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 // rewriteAndRequest prints the plan. With --apply it makes the new snapshots, and requests the deletion of the old ones.
 func rewriteAndRequest(ctx context.Context, a *cli.App, s *vault.Session, plan *carry.Rewrite, f deleting.ForgetFlags) (err error) {
 	if f.Apply {
-		err = progress.Carrying(ctx, a, s, func(b vault.Backup) error { return plan.Run(ctx, b) })
+		err = progress.Carrying(ctx, a, s, func(b backuprun.Backup) error { return plan.Run(ctx, b) })
 	}
 	printFindings(a, plan)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/node/ownstore"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/deletion/forget"
@@ -32,7 +33,7 @@ func rewriteNow(ctx context.Context, a *cli.App, s *vault.Session, owner *atonce
 		return err
 	}
 	defer ownstore.Store{Home: s.Home.Dir}.BorrowHeadroom(ctx)()
-	if err := progress.Carrying(ctx, a, s, func(b vault.Backup) error { return plan.Run(ctx, b) }); err != nil {
+	if err := progress.Carrying(ctx, a, s, func(b backuprun.Backup) error { return plan.Run(ctx, b) }); err != nil {
 		return explainThin(err)
 	}
 	ids := replacedIDs(plan)

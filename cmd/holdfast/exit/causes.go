@@ -23,6 +23,7 @@ import (
 	"holdfast/store/disk"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/deletion/incident"
@@ -49,7 +50,7 @@ type cause struct {
 //nolint:funlen // it is one table
 func Causes() []cause {
 	return append(networkCauses(), []cause{
-		{vault.ErrEmptyStream, "check the command that produces the stream; --allow-empty stores an empty one"},
+		{backuprun.ErrEmptyStream, "check the command that produces the stream; --allow-empty stores an empty one"},
 		{ErrCommand, "the last good snapshot is still there: holdfast snapshots"},
 
 		{identity.ErrNoCertificate, "request one with holdfast node request --out node.req, then install it with holdfast node certificate FILE"},
@@ -83,8 +84,8 @@ func Causes() []cause {
 		{devices.ErrUnnamed, "name the vault by its ID: holdfast recover VAULT --share FILE --share FILE --bootstrap ADDR"},
 		{lookup.ErrManyVaults, "name one of them: holdfast recover VAULT --phrase-file KIT, or --vault VAULT with other commands"},
 		{catalog.ErrTagsUnknown, "use a device that has the vault's newest key; if no device can read the record, holdfast forget RECORD --apply gives it up"},
-		{vault.ErrTagLimit, "use fewer or shorter tags"},
-		{vault.ErrTagsOverruled, "holdfast tag --log shows that time; run the same command after it"},
+		{backuprun.ErrTagLimit, "use fewer or shorter tags"},
+		{backuprun.ErrTagsOverruled, "holdfast tag --log shows that time; run the same command after it"},
 		{catalog.ErrIllSealed, "choose another snapshot: holdfast snapshots; holdfast forget SNAP --apply removes this one"},
 		{catalog.ErrOlderKeys, "recover the vault on this machine again, under another name: holdfast recover --name NAME --phrase-file FILE"},
 		{catalog.ErrForeign, "holdfast snapshots lists the IDs; if the key may be stolen, revoke this device"},
@@ -94,7 +95,7 @@ func Causes() []cause {
 		{catalog.ErrOnlyPartial, "to restore one, give its ID from holdfast snapshots; to finish the newest, run the same backup command again"},
 		{catalog.ErrOnlyBuckets, "holdfast bucket list names them; to restore one: holdfast restore --bucket NAME --target DIR"},
 		{catalog.ErrNoSnapshot, "list the snapshots with holdfast snapshots"},
-		{vault.ErrTooManyObjects, "store them in several runs, or as files: holdfast backup FOLDER"},
+		{backuprun.ErrTooManyObjects, "store them in several runs, or as files: holdfast backup FOLDER"},
 		{catalog.ErrManyPaths, "give --path one of the two in full"},
 		{catalog.ErrManySnapshots, "give more digits of the ID"},
 		{local.ErrAmbiguous, "choose one with --vault"},
@@ -111,7 +112,7 @@ func Causes() []cause {
 		{requests.ErrCarriedOut, "until the trash period ends, run holdfast release undo REQUEST, or holdfast guardian undo REQUEST"},
 		{requests.ErrOwnersVeto, "veto it as the owner: holdfast release veto REQUEST --phrase-file FILE"},
 		{requests.ErrNoSay, "use a guardian's key (--key FILE); in a vault without guardians, the owner and devices with full rights can veto"},
-		{vault.ErrReleased, "no snapshot was made; the same command sends it all again"},
+		{backuprun.ErrReleased, "no snapshot was made; the same command sends it all again"},
 		{ledger.ErrVetoed, "it was vetoed: holdfast release show REQUEST; only a new request can pass"},
 		{ledger.ErrSettled, "the request failed; holdfast release show REQUEST says why, and only a new one can pass"},
 		{ledger.ErrNotPassed, "holdfast release show REQUEST says what is missing, and until when"},

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // Checkpointed is a backup that failed after it had made checkpoints.
@@ -22,7 +22,7 @@ func (c Checkpointed) hint() string {
 }
 
 // interruptedBackup says what is left of a backup after Ctrl-C.
-func interruptedBackup(i *vault.Interrupted) explained {
+func interruptedBackup(i *backuprun.Interrupted) explained {
 	const again = "the same command continues"
 	id := ""
 	if i.Last.Defined() {

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/charters"
 )
 
@@ -139,7 +139,7 @@ func Explain(err error) explained { return withKept(err, explainCause(err)) }
 func explainCause(err error) explained {
 	var in InterruptedError
 	if errors.As(err, &in) {
-		var backup *vault.Interrupted
+		var backup *backuprun.Interrupted
 		if errors.As(err, &backup) {
 			return interruptedBackup(backup)
 		}

@@ -14,7 +14,7 @@ import (
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/webpage"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 const (
@@ -57,7 +57,7 @@ func causes(otherWriter string) []cause {
 		{bucket.ErrUnfit, exit.Failed, "nothing was changed; first change that setting with any S3 client, or rewind the whole bucket"},
 		{bucketpast.ErrIncomplete, exit.Network, "nothing was changed; wait until those nodes are up, or add --allow-incomplete"},
 		{tablestore.ErrNoTable, exit.Failed, "start a gateway, and make a bucket with any S3 client: holdfast serve s3"},
-		{vault.ErrNoBuckets, exit.Config, "holdfast vault show prints the vault's version"},
+		{backuprun.ErrNoBuckets, exit.Config, "holdfast vault show prints the vault's version"},
 		{gateway.ErrAddress, exit.Usage, "give HOST:PORT, such as --listen 127.0.0.1:9000"},
 		{webpage.ErrAddress, exit.Usage, "--admin takes only an address of this machine, such as 127.0.0.1:9001; for other machines, use --metrics-listen"},
 		{gateway.ErrMonitor, exit.Usage, "give a free port on an address of this machine, such as --metrics-listen :9002"},

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
@@ -163,8 +164,8 @@ func (a *answering) carry(ctx context.Context, from *vault.Session, b lackedBran
 	if _, err := plan.CheckPresent(ctx); err != nil {
 		return false, err
 	}
-	err = progress.Carrying(ctx, a.App, a.session, func(settings vault.Backup) error {
-		return plan.Run(ctx, settings, func(snap catalog.Snapshot, made vault.Result) {
+	err = progress.Carrying(ctx, a.App, a.session, func(settings backuprun.Backup) error {
+		return plan.Run(ctx, settings, func(snap catalog.Snapshot, made backuprun.Result) {
 			a.Say("snapshot %.8s is back as %.8s", snap.ID(), made.Final.Link.CID.Hex())
 		})
 	})

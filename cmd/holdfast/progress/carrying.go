@@ -5,11 +5,12 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/object"
 )
 
 // Carrying shows the progress of run, which makes snapshots of existing ones.
-func Carrying(ctx context.Context, a *cli.App, s *vault.Session, run func(vault.Backup) error) error {
+func Carrying(ctx context.Context, a *cli.App, s *vault.Session, run func(backuprun.Backup) error) error {
 	defer cli.CollectSooner()()
 	count := &object.Counters{}
 	bars := Start(ctx, a, []Stage{{Name: "place", Done: count.Placed.Load, Total: count.Coded.Load}}, func(m StatusMessage) cli.Message {
@@ -19,7 +20,7 @@ func Carrying(ctx context.Context, a *cli.App, s *vault.Session, run func(vault.
 	})
 	bars.Over(s)
 	defer bars.Close()
-	return run(vault.Backup{Program: "holdfast " + cli.Version(), Count: count})
+	return run(backuprun.Backup{Program: "holdfast " + cli.Version(), Count: count})
 }
 
 // Fetching shows how many bytes have come from nodes, until end is called. The total is not known.

@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 )
 
@@ -110,9 +111,9 @@ func tag(ctx context.Context, a *cli.App, refs []string, f tagFlags, edit catalo
 		return err
 	}
 	snaps.TellUnmatchedFilter(ctx, s, f.filter, a.Warn)
-	plan, err := vault.PlanTags(chosen, edit)
+	plan, err := backuprun.PlanTags(chosen, edit)
 	if err == nil && !f.dryRun {
-		plan, err = s.Retag(ctx, plan, "holdfast "+cli.Version())
+		plan, err = backuprun.Retag(ctx, s, plan, "holdfast "+cli.Version())
 	}
 	for _, r := range plan {
 		printRetagged(a, r)
@@ -161,7 +162,7 @@ func toTag(ctx context.Context, cat *catalog.Catalog, refs []string, f catalog.F
 	return all, nil
 }
 
-func printRetagged(a *cli.App, r vault.Retagged) {
+func printRetagged(a *cli.App, r backuprun.Retagged) {
 	if a.JSON {
 		a.Emit(retaggedMessage{OldID: r.ID(), NewID: r.ID(), Tags: r.Info.Tags, Added: r.Change.Add, Removed: r.Change.Remove})
 		return

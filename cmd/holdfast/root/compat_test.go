@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/carrycmd"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry/restic"
 )
 
@@ -61,7 +61,7 @@ func TestInterruptedResticImportSaysWhatIsKept(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	tally := carrycmd.ImportTally{States: map[restic.State]int{restic.Imported: 4}}
-	if e := exit.Explain(exit.InterruptedError{Err: tally.CutShort(ctx, &vault.Interrupted{})}); e.Exit != exit.Interrupted || !strings.HasPrefix(e.Hint, "4 snapshots imported") {
+	if e := exit.Explain(exit.InterruptedError{Err: tally.CutShort(ctx, &backuprun.Interrupted{})}); e.Exit != exit.Interrupted || !strings.HasPrefix(e.Hint, "4 snapshots imported") {
 		t.Errorf("%+v", e)
 	}
 }

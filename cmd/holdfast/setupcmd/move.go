@@ -23,6 +23,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 )
@@ -206,7 +207,7 @@ func (m *mover) config() (c move.Config, err error) {
 		Fetching: func(ctx context.Context, received func() int64) func() {
 			return progress.Fetching(ctx, m.App, received)
 		},
-		Carrying: func(ctx context.Context, s *vault.Session, run func(vault.Backup) error) error {
+		Carrying: func(ctx context.Context, s *vault.Session, run func(backuprun.Backup) error) error {
 			return progress.Carrying(ctx, m.App, s, run)
 		},
 	}

@@ -23,9 +23,9 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/datakind"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/poll"
@@ -56,7 +56,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 				}
 				return runAudit(c.Context(), a)
 			}
-			o := vault.CheckOptions{Trees: true, IncompleteRoot: incompleteRoot}
+			o := check.Options{Trees: true, IncompleteRoot: incompleteRoot}
 			if all {
 				o.ReadData = 1
 			}
@@ -68,7 +68,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 					a.Warn("--read-data-subset overrides --read-data: only %s of the data is read; leave it out to read everything", subset)
 				}
 			}
-			return check(progress.WithSteps(c.Context(), a), a, o, refs)
+			return checkVault(progress.WithSteps(c.Context(), a), a, o, refs)
 		},
 	}
 	c.Flags().BoolVar(&audit, "audit", false, "have every node prove random samples of what it holds")
@@ -87,7 +87,7 @@ var (
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )
 
-func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string) error {
+func checkVault(ctx context.Context, a *cli.App, o check.Options, refs []string) error {
 	start := time.Now()
 	s, st, err := a.Synced(ctx)
 	if err != nil {
@@ -100,11 +100,11 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 	if !s.Rights().CanRead() {
 		o.Trees = false
 	}
-	h, err := s.Check(ctx, o)
+	h, err := check.Run(ctx, s, o)
 	if err != nil {
 		return err
 	}
-	now, st, err := s.StatusAfter(ctx, &h, st)
+	now, st, err := check.StatusAfter(ctx, s, &h, st)
 	if err != nil {
 		PrintBad(a, h.Bad)
 		return err
@@ -213,7 +213,7 @@ func closedEnd(closed []catalog.Snapshot, revoked map[ident.PublicKey]bool) erro
 	return end
 }
 
-func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter, st poll.Standing, took time.Duration) {
+func PrintCheck(a *cli.App, h check.Health, now status.Status, ch ledger.Charter, st poll.Standing, took time.Duration) {
 	findings := h.Findings(now, st)
 	if !a.JSON {
 		now.Withstands = h.Operators // a repair during the check is not yet read
@@ -261,7 +261,7 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 }
 
 // PrintBad lists the shards that are not there, by the nodes that should have them.
-func PrintBad(a *cli.App, bad []vault.BadShard) {
+func PrintBad(a *cli.App, bad []check.BadShard) {
 	type place struct{ name, why string }
 	count := map[place]int{}
 	var order []place

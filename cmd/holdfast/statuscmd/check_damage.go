@@ -13,7 +13,7 @@ import (
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/prose"
-	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/datakind"
 )
 
@@ -34,7 +34,7 @@ type damageMessage struct {
 func (damageMessage) MessageType() string { return "damage" }
 
 // printDamage calls no item lost while an off-site copy may give some back.
-func printDamage(a *cli.App, h vault.Health, inCopy bool) {
+func printDamage(a *cli.App, h check.Health, inCopy bool) {
 	isLost := func(d datakind.Damage) bool { return d.Lost && !inCopy }
 	if a.JSON {
 		emit := a.Emit

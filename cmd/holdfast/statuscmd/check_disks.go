@@ -8,7 +8,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
@@ -47,7 +47,7 @@ func headlineFor(a *cli.App, f status.Findings, st status.Status, ch ledger.Char
 }
 
 // printEffort stands for the counts of segments, shards and chunks.
-func printEffort(a *cli.App, h vault.Health, took time.Duration) {
+func printEffort(a *cli.App, h check.Health, took time.Duration) {
 	if h.Missing > 0 {
 		a.Printf("the place of %s of files is not known\n", prose.Plural(int(h.Missing), "part"))
 	}

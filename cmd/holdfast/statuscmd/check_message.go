@@ -7,7 +7,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/prose"
-	"holdfast/vault"
+	"holdfast/vault/check"
 	"holdfast/vault/datakind"
 	"holdfast/vault/status"
 )
@@ -63,7 +63,7 @@ type closedSnapshot struct {
 	Reason string `json:"reason"`
 }
 
-func checkMessageOf(a *cli.App, h vault.Health, f status.Findings, st status.Status, took time.Duration) checkMessage {
+func checkMessageOf(a *cli.App, h check.Health, f status.Findings, st status.Status, took time.Duration) checkMessage {
 	m := checkMessage{
 		verdictFields: verdictFieldsOf(f, st.Asked), RecoverableFrom: recoverableFrom(st), Errors: len(h.Bad) + len(h.IllCoded), NotProved: f.Missing,
 		Segments: h.Segments, Shards: h.Shards, Present: h.Present, Worst: h.Worst, Margin: h.Margin, K: h.K, N: h.N, Operators: h.Operators,
@@ -103,7 +103,7 @@ type shardError struct {
 	Message string `json:"message"`
 }
 
-func badShardMessageOf(b vault.BadShard) badShardMessage {
+func badShardMessageOf(b check.BadShard) badShardMessage {
 	text := prose.OneLine(b.Err.Error())
 	return badShardMessage{
 		Message: text, Error: shardError{text}, Segment: b.Segment.String(), Shard: b.Index, Node: b.Node.String(), Operator: b.Name, Reason: health.Reason(b.Err),

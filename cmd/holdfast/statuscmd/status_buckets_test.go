@@ -13,8 +13,8 @@ import (
 	"holdfast/health"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
-	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
+	"holdfast/vault/check"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
@@ -70,7 +70,7 @@ func TestBucketsThatWereNotJudgedAreNotSafe(t *testing.T) {
 func TestACheckThatCannotReadTheBucketsIsNotSafe(t *testing.T) {
 	v := wholeBut(bucketview.State{Report: tablestore.Report{Restartable: true}})
 	for err, want := range map[error]status.Verdict{nil: status.VerdictSafe, bucketview.ErrStale: status.VerdictUnknown} {
-		if got := (vault.Health{BucketErr: err}).Findings(v.Status, v.Standing).Verdict(); got != want {
+		if got := (check.Health{BucketErr: err}).Findings(v.Status, v.Standing).Verdict(); got != want {
 			t.Errorf("after the error %v the verdict is %s", err, got)
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica/history"
 )
@@ -170,7 +171,7 @@ func (d *decision) aboutSnapshot(ctx context.Context, a *cli.App, ref string) er
 	if err != nil {
 		return err
 	}
-	losses, err := s.AnswerLosses(ctx, snap.Link, vault.LossDecision{Accept: d.accept, Always: d.always, Only: d.only, Program: "holdfast " + cli.Version()})
+	losses, err := backuprun.AnswerLosses(ctx, s, snap.Link, backuprun.LossDecision{Accept: d.accept, Always: d.always, Only: d.only, Program: "holdfast " + cli.Version()})
 	if err != nil {
 		return err
 	}

@@ -13,19 +13,19 @@ import (
 	"holdfast/cmd/holdfast/textfile"
 	"holdfast/internal/dev/effort"
 	"holdfast/testnet/stories/shoptest"
-	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/news"
 )
 
 func TestFailedBackupUpdatesOnlyNewsMetrics(t *testing.T) {
-	b, items := vault.Backup{Paths: []string{`/srv/"} 1 holdfast_vault_news`}}, []news.News{{Kind: news.NewsKinds()[0], Open: true}}
+	b, items := backuprun.Backup{Paths: []string{`/srv/"} 1 holdfast_vault_news`}}, []news.News{{Kind: news.NewsKinds()[0], Open: true}}
 	updated, fresh := filepath.Join(t.TempDir(), "a.prom"), filepath.Join(t.TempDir(), "b.prom")
 	for _, err := range []error{
 		textfile.UpdateNews(updated, items), // there is no file yet
-		backupcmd.WriteMetrics(updated, b, vault.Result{}, 0, []news.News{}, nil),
+		backupcmd.WriteMetrics(updated, b, backuprun.Result{}, 0, []news.News{}, nil),
 		textfile.UpdateNews(updated, items),
-		backupcmd.WriteMetrics(updated, b, vault.Result{}, 0, nil, nil), // it could not look for news
-		backupcmd.WriteMetrics(fresh, b, vault.Result{}, 0, items, nil),
+		backupcmd.WriteMetrics(updated, b, backuprun.Result{}, 0, nil, nil), // it could not look for news
+		backupcmd.WriteMetrics(fresh, b, backuprun.Result{}, 0, items, nil),
 	} {
 		if err != nil {
 			t.Fatal(err)

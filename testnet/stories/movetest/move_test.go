@@ -15,6 +15,7 @@ import (
 	"holdfast/recovery/paper"
 	"holdfast/testnet/stories/streettest"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 )
 
@@ -77,7 +78,7 @@ func TestRoomThatOthersTakeEndsTheCarrying(t *testing.T) {
 		s.Must(err)
 		_, err = v.Begin(neighbour.Context())
 		s.Must(err)
-		_, err = v.Backup(neighbour.Context(), vault.Backup{Paths: []string{films}})
+		_, err = backuprun.Run(neighbour.Context(), v, backuprun.Backup{Paths: []string{films}})
 		s.Must(errors.Join(err, v.Close()))
 		if r := <-ended; r.Code != 15 || !strings.Contains(r.Err, "carrying snapshots") {
 			s.Fatalf("the move exits with %d:\n%s%s", r.Code, r.Out, r.Err)

@@ -22,6 +22,7 @@ import (
 	"holdfast/recovery/settings"
 	"holdfast/testnet/stories/shoptest"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
 )
 
@@ -60,7 +61,7 @@ func plant(s *shoptest.Shop, planted settings.Settings) {
 	s.Must(err)
 	_, err = v.Begin(s.Context())
 	s.Must(err)
-	_, err = v.Backup(s.Context(), vault.Backup{Name: "note", Stream: strings.NewReader("x"), Settings: item})
+	_, err = backuprun.Run(s.Context(), v, backuprun.Backup{Name: "note", Stream: strings.NewReader("x"), Settings: item})
 	s.Must(err)
 }
 

@@ -10,6 +10,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 )
 
 // This file holds the rule that a plan sends no more than the nodes will take.
@@ -43,7 +44,7 @@ func (p *Plan) fitRoom(ctx context.Context, s *vault.Session, steps []*Step) {
 	fitsKept := room.WithKept > room.Bytes && u.gain(steps, u.fit(steps, p.chosen, room.WithKept)).Freed() > 0
 	p.chosen, p.Gain = part, u.gain(steps, part)
 	p.Later = Later{Segments: whole.Segments - p.Segments, Freed: max(whole.Freed()-p.Freed(), 0), FitsKept: fitsKept, Quota: room.Quota}
-	p.deferred = u.deferred(steps, part, s.Retired())
+	p.deferred = u.deferred(steps, part, backuprun.Retired(s))
 }
 
 // deferred returns those of the retired segments that the replacements may go on using, since they wait for a later part.

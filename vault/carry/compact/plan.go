@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 )
@@ -81,7 +82,7 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 	if lane == s.Device() {
 		p.own = u
 		stuck := p.holdUnreusable(s, steps)
-		p.chosen, p.blocked = u.choose(steps, maxUnused, s.Retired())
+		p.chosen, p.blocked = u.choose(steps, maxUnused, backuprun.Retired(s))
 		p.blocked = p.blocked.Union(stuck.Common(u.numbers(func(seg *segment) bool { return !seg.Meta && seg.sparse(maxUnused) })))
 		p.Gain = u.gain(steps, p.chosen)
 		p.fitRoom(ctx, s, steps)
@@ -97,7 +98,7 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 // holdUnreusable leaves alone the snapshots with segments that no commit builds on, and returns those segments.
 // So this machine also signs nothing that another one has made with its key.
 func (p *Plan) holdUnreusable(s *vault.Session, steps []*Step) ledger.Spans {
-	reusable := s.ReusableEntries()
+	reusable := backuprun.ReusableEntries(s)
 	stuck := p.own.numbers(func(seg *segment) bool { return !reusable[seg.Entry] || s.IsForeign(seg.Entry) })
 	for _, st := range with(steps, movable) {
 		if p.own.keepsAny(st, stuck) || s.IsForeign(st.Snapshot.Link.CID) {

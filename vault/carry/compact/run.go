@@ -10,13 +10,14 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 )
 
 // Run makes and verifies the replacements with the settings of b, and returns the IDs of the snapshots that
 // may go. Begin must have been called. After an error it can be called again, also with another session.
-func (p *Plan) Run(ctx context.Context, s *vault.Session, b vault.Backup) (old []string, err error) {
+func (p *Plan) Run(ctx context.Context, s *vault.Session, b backuprun.Backup) (old []string, err error) {
 	defer s.Content.ShareSegments()()
 	barred := map[ident.CID]bool{}
 	for _, seg := range p.own.segments {
@@ -24,7 +25,7 @@ func (p *Plan) Run(ctx context.Context, s *vault.Session, b vault.Backup) (old [
 			barred[seg.CID] = true
 		}
 	}
-	if err := s.Retire(barred); err != nil {
+	if err := backuprun.Retire(s, barred); err != nil {
 		return nil, err
 	}
 	if err := p.renew(ctx, s); err != nil {
@@ -94,7 +95,7 @@ func (p *Plan) note(ctx context.Context, st *Step, err error) error {
 }
 
 // replace skips a snapshot whose deletion was requested meanwhile: a replacement would undo that.
-func (p *Plan) replace(ctx context.Context, s *vault.Session, b vault.Backup, snap catalog.Snapshot, barred map[ident.CID]bool) error {
+func (p *Plan) replace(ctx context.Context, s *vault.Session, b backuprun.Backup, snap catalog.Snapshot, barred map[ident.CID]bool) error {
 	asked, _, err := carry.Deletions(ctx, s)
 	s.SyncReleases(ctx)
 	if err != nil || asked[snap.Link.CID].Defined() || s.Releases.IsForgotten(snap.Link.CID) {
@@ -105,7 +106,7 @@ func (p *Plan) replace(ctx context.Context, s *vault.Session, b vault.Backup, sn
 		return err
 	}
 	defer v.Close()
-	b.Carry, b.KeepBytes = vault.CarryOf(v, snapshot.Compacted, nil), leastGain
+	b.Carry, b.KeepBytes = backuprun.CarryOf(v, snapshot.Compacted, nil), leastGain
 	b.Carry.KeepSource, b.Carry.Deferred = true, p.deferred
 	write := b.Carry.Write
 	b.Carry.Barred, b.Carry.Write = barred, func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
@@ -115,7 +116,7 @@ func (p *Plan) replace(ctx context.Context, s *vault.Session, b vault.Backup, sn
 		}
 		return root, stats, err
 	}
-	_, err = s.Backup(ctx, b)
+	_, err = backuprun.Run(ctx, s, b)
 	return err
 }
 

@@ -17,7 +17,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry/compact"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/object"
@@ -48,7 +50,7 @@ func shardFileBytes(n *testnet.Network) (total int64) {
 
 // leaveSparse leaves a segment of 5 MiB, of which a snapshot and an object need 1 MiB, beside a full one.
 // It returns the object, and a small file of that segment which nothing needs.
-func leaveSparse(m *clienttest.Merchant, dir string) (put vault.Result, dead []byte) {
+func leaveSparse(m *clienttest.Merchant, dir string) (put backuprun.Result, dead []byte) {
 	t := m.T
 	for i := range 8 {
 		clienttest.WriteRandom(t, filepath.Join(dir, fmt.Sprint(i)), 128<<10)
@@ -67,7 +69,7 @@ func leaveSparse(m *clienttest.Merchant, dir string) (put vault.Result, dead []b
 	m.Backup(dir)
 	s := m.ReadyToCarry()
 	defer s.Close()
-	if put, err = s.Backup(t.Context(), vault.Backup{Name: "object", Stream: bytes.NewReader(live), Object: true}); err != nil {
+	if put, err = backuprun.Run(t.Context(), s, backuprun.Backup{Name: "object", Stream: bytes.NewReader(live), Object: true}); err != nil {
 		t.Fatal(err)
 	}
 	m.Forget(s, m.Owner(), first.ID())
@@ -92,7 +94,7 @@ func TestCompactFreesWhatItPromises(t *testing.T) {
 	m.Backup(dir) // between plan and run
 	s = m.ReadyToCarry()
 	var count object.Counters
-	old, err := plan.Run(ctx, s, vault.Backup{Count: &count})
+	old, err := plan.Run(ctx, s, backuprun.Backup{Count: &count})
 	about := func(got, want int64) bool { return got > want*9/10 && got < want*11/10 }
 	if s.Close(); err != nil || len(old) != 3 || !about(count.Restored.Load(), plan.Read) || !about(count.Placed.Load(), plan.Send) {
 		t.Fatalf("%v, %+v: read %d, sent %d, %v", old, plan.Gain, count.Restored.Load(), count.Placed.Load(), err)
@@ -109,7 +111,7 @@ func TestCompactFreesWhatItPromises(t *testing.T) {
 	}
 	s = m.ReadyToCarry()
 	again := planCompaction(t, s)
-	if old, err = again.Run(ctx, s, vault.Backup{}); err != nil || len(old) != 3 || again.Snapshots != 0 {
+	if old, err = again.Run(ctx, s, backuprun.Backup{}); err != nil || len(old) != 3 || again.Snapshots != 0 {
 		t.Fatalf("repeated: %+v, %v, %v", again.Gain, old, err)
 	}
 	m.Forget(s, m.Owner(), old...)
@@ -133,7 +135,7 @@ func TestCompactFreesWhatItPromises(t *testing.T) {
 			m.Restore(id, dir)
 		}
 	}
-	if h, err := s.Check(ctx, vault.CheckOptions{Trees: true}); err != nil || !h.Safe() || h.Snapshots != 4 || len(planCompaction(t, s).Steps) > 0 {
+	if h, err := check.Run(ctx, s, check.Options{Trees: true}); err != nil || !h.Safe() || h.Snapshots != 4 || len(planCompaction(t, s).Steps) > 0 {
 		t.Errorf("afterwards: %+v, %v", h, err)
 	}
 }

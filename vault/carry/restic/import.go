@@ -9,8 +9,10 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault"
+	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/check"
 	"holdfast/vault/replica/history"
 )
 
@@ -29,8 +31,8 @@ const (
 type Outcome struct {
 	Snapshot Snapshot
 	State    State
-	ID       string       // in the vault, if Imported or Present
-	Result   vault.Result // if Imported, as is Dropped
+	ID       string           // in the vault, if Imported or Present
+	Result   backuprun.Result // if Imported, as is Dropped
 	Dropped  Dropped
 	Thin     bool // it is Imported or Present, with less than a safe margin
 }
@@ -38,14 +40,14 @@ type Outcome struct {
 // Import moves snapshots into a vault, each in a commit of its own.
 type Import struct {
 	From   *Repository
-	To     *vault.Session // after Begin; a dry run needs only Sync
-	Backup vault.Backup   // Program, Count and checkpoints for each commit
+	To     *vault.Session   // after Begin; a dry run needs only Sync
+	Backup backuprun.Backup // Program, Count and checkpoints for each commit
 	DryRun bool
 	Named  bool         // the snapshots were chosen by ID: a fuller version stands for none, and any time is accepted
 	Read   atomic.Int64 // plaintext bytes taken from the repository so far
 	Thin   bool         // after Run: a snapshot lacked a safe margin at its end
 
-	short     vault.Shortfall             // at the start of the run
+	short     check.Shortfall             // at the start of the run
 	present   map[string]catalog.Snapshot // by origin: the fullest import that counts
 	rewritten map[string]catalog.Snapshot // by origin: a version without some files, whether it counts or not
 	compared  map[folderPair]coverage
@@ -57,7 +59,7 @@ type Import struct {
 func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) error {
 	err := m.findEarlier(ctx)
 	if err == nil {
-		m.short, err = m.To.Shortfall(ctx)
+		m.short, err = check.FindShortfall(ctx, m.To)
 	}
 	if err != nil {
 		return fmt.Errorf("look for earlier imports: %w", err)
@@ -103,7 +105,7 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 		tell(o)
 	}
 	if added {
-		m.Thin, err = m.To.Recheck(ctx, counted)
+		m.Thin, err = check.Recheck(ctx, m.To, counted)
 	}
 	if err != nil || m.DryRun {
 		return err
@@ -128,7 +130,7 @@ func (m *Import) commit(ctx context.Context, c *converter, s Snapshot) (o Outcom
 		return o, err
 	}
 	b := m.Backup
-	b.Carry = &vault.Carry{
+	b.Carry = &backuprun.Carry{
 		Info: s.describe(), List: snapshot.SourceID(m.To.Profile.Keys, s.Hostname, s.Paths), Barred: m.short.Lost,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 			root, err := c.convert(ctx, s, to)
@@ -139,14 +141,14 @@ func (m *Import) commit(ctx context.Context, c *converter, s Snapshot) (o Outcom
 			return root.tree, root.stats, nil
 		},
 	}
-	o.Result, err = m.To.Backup(ctx, b)
+	o.Result, err = backuprun.Run(ctx, m.To, b)
 	if ctx.Err() == nil && (errors.As(err, new(unreadable)) || errors.Is(err, snapshot.ErrSnapshot)) {
 		s.Err = err
 		return Outcome{Snapshot: s, State: Failed}, nil
 	}
 	if err == nil {
 		o.Snapshot, o.State, o.ID = s, Imported, o.Result.ID()
-		o.Thin = o.Result.Outcome() == vault.OutcomeThin
+		o.Thin = o.Result.Outcome() == backuprun.OutcomeThin
 	}
 	return o, err
 }

@@ -9,8 +9,8 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/vault"
 	"holdfast/vault/carry/restic"
+	"holdfast/vault/check"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/vaulttest"
 )
@@ -51,7 +51,7 @@ func TestRepeatedImportLooksForItsData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for lose, want := range map[int]error{2: nil, 3: vault.ErrLostMeanwhile} {
+	for lose, want := range map[int]error{2: nil, 3: check.ErrLostMeanwhile} {
 		run := restic.Import{From: repo, To: clienttest.CreateVault(t, n).ReadyToCarry()}
 		err := run.Run(ctx, all[lose-2:2], func(o restic.Outcome) { // two snapshots, or one
 			if o.Snapshot.ID == all[1].ID {

@@ -1,0 +1,98 @@
+package backuprun
+
+import (
+	"context"
+	"slices"
+
+	"holdfast/snapshot"
+	"holdfast/snapshot/loss"
+	"holdfast/vault/catalog"
+)
+
+// This file holds how a backup finds that the files of an open loss are back.
+
+// awaited is an open loss with its files.
+type awaited struct {
+	snapshot.Loss
+	part    int
+	missing *loss.Missing
+}
+
+// awaitReturns lists the files of the open losses. A loss whose snapshots cannot be read stays open.
+// So does one whose earlier snapshot was rewritten: that may lack the lost files, and all that it has would seem to be back.
+func (n *census) awaitReturns(ctx context.Context) {
+	if n.note.Stream { // the census knows only its size
+		return
+	}
+	for _, l := range n.accepted.Open(n.note.Losses) {
+		part := slices.IndexFunc(n.note.Parts, func(p censusPart) bool { return string(p.Path) == string(l.Path) })
+		before, err := n.catalog().VersionOf(ctx, n.Device(), n.source(), l.Before)
+		isWhole := err == nil && before.Open && before.Rewrites() == 0
+		if part < 0 || !isWhole {
+			continue
+		}
+		after := func(see func(loss.Item)) error {
+			first, err := n.catalog().FirstWithLoss(ctx, n.Device(), n.source(), l)
+			if err != nil {
+				return err
+			}
+			return n.listing(ctx, first, part)(see)
+		}
+		if missing, err := loss.FindMissing(l.Change, loss.Policy{}, n.listing(ctx, before, part), after); err == nil {
+			n.awaited = append(n.awaited, awaited{l, part, missing})
+		}
+	}
+}
+
+// listing shows the files that one part has in a snapshot.
+func (n *census) listing(ctx context.Context, snap catalog.Snapshot, part int) loss.Listing {
+	return func(see func(loss.Item)) error {
+		ctx, cancel := n.limitWalk(ctx, snap)
+		defer cancel()
+		trees, err := n.treesOf(ctx, snap)
+		if err != nil {
+			return err
+		}
+		defer trees.Close()
+		return n.walkAsNow(ctx, trees, snap, func(path string, node *snapshot.Node) error {
+			if node.Type == snapshot.File && n.partOf(path) == part {
+				see(n.itemOf(part, path, node))
+			}
+			return nil
+		})
+	}
+}
+
+// noteReturns marks the losses of a part whose files are back. It follows the part's finished look.
+func (n *census) noteReturns(part int, v loss.Verdict) {
+	for _, a := range n.awaited {
+		if a.part == part && a.missing.AreBack() {
+			n.looks[part].SettleAgain(a.missing)
+			n.back = append(n.back, a.Loss)
+		}
+	}
+	if n.CheckRead() == nil || n.note.Stream {
+		return
+	}
+	// A device that may not read has only its sample, which has every file of a small part.
+	open := slices.DeleteFunc(n.accepted.Open(n.note.Losses), func(l snapshot.Loss) bool { return string(l.Path) != string(n.note.Parts[part].Path) })
+	if len(open) == 1 && v.BringsBack(open[0].Change) {
+		n.back = append(n.back, open[0])
+	}
+}
+
+func (n *census) isBack(l snapshot.Loss) bool { return slices.ContainsFunc(n.back, l.Is) }
+
+// returned lists the losses whose files are back, now or of late, oldest first.
+func (n *census) returned() []snapshot.Loss {
+	now := n.began.UnixMilli()
+	all := slices.DeleteFunc(n.accepted.Open(n.note.Returned), func(l snapshot.Loss) bool { return !loss.IsRecentReturn(l.Back, now) })
+	for _, l := range n.back {
+		l.Back, l.Change.Teaches = now, 0
+		all = append(all, l)
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return all[max(0, len(all)-snapshot.MaxLosses):]
+}
