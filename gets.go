@@ -149,7 +149,7 @@ func (l *look) serve(g *get, snap catalog.Snapshot, err error) {
 // leaveIndex goes on with a temporary index, once the small objects are in memory.
 func (l *look) leaveIndex() {
 	l.indexed.Wait()
-	l.LeaveIndex(l.ctx)
+	l.Replica.LeaveIndex(l.ctx)
 	l.release()
 }
 

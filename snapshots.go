@@ -70,7 +70,7 @@ func describe(snap catalog.Snapshot) Snapshot {
 
 // resolve finds the snapshot from which a path is to be read.
 func resolve(ctx context.Context, s session, ref, path string) (catalog.Snapshot, error) {
-	if err := s.CheckRead(); err != nil {
+	if err := s.Replica.CheckRead(); err != nil {
 		return catalog.Snapshot{}, err
 	}
 	return s.Catalog.Resolve(ctx, ref, catalog.Filter{Holds: path})

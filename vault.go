@@ -179,7 +179,7 @@ func (v *Vault) connect(ctx context.Context, p purpose) (s session, err error) {
 		s.leaveStore()
 		return s, err
 	}
-	update := s.Sync
+	update := s.Replica.Sync
 	if p == toWrite {
 		update = s.Begin
 	}

@@ -77,7 +77,7 @@ func (c Config) gone(ctx context.Context) (operators []ident.PublicKey, err erro
 		return nil, err
 	}
 	defer s.Close() // it writes caches only
-	if _, err := s.Sync(ctx); err != nil {
+	if _, err := s.Replica.Sync(ctx); err != nil {
 		return nil, err
 	}
 	for _, ref := range c.Without {

@@ -32,14 +32,14 @@ func Gather(ctx context.Context, s *vault.Session, standing poll.Standing) Facts
 
 // GatherEvents is the first half of Gather, which asks only the members.
 func GatherEvents(ctx context.Context, s *vault.Session, standing poll.Standing) Facts {
-	f := Facts{Name: s.Name(), Vault: s.Vault(), Charter: s.Charter(), Standing: standing, Now: s.Council().Now()}
-	f.Store = situation.Of(s.Home.Dir, f.Charter).Heard(s.Voters(), standing)
+	f := Facts{Name: s.Replica.Name(), Vault: s.Replica.Vault(), Charter: s.Replica.Charter(), Standing: standing, Now: s.Replica.Council().Now()}
+	f.Store = situation.Of(s.Replica.Home.Dir, f.Charter).Heard(s.Replica.Voters(), standing)
 	f.Note(PartRequests, f.addRequests(ctx, s))
-	drills, unsure := drillbook.Look(ctx, s.Home, drillbook.MembersOf(s.Replica))
+	drills, unsure := drillbook.Look(ctx, s.Replica.Home, drillbook.MembersOf(s.Replica))
 	f.Drills = drills
 	f.Note(PartDrills, unsure)
-	f.addLocal(s.Home, s.Options.Now())
-	f.readTimers(ctx, s.Home)
+	f.addLocal(s.Replica.Home, s.Replica.Options.Now())
+	f.readTimers(ctx, s.Replica.Home)
 	return f
 }
 
@@ -51,24 +51,24 @@ func (f *Facts) addRequests(ctx context.Context, s *vault.Session) error {
 	events, doubt := s.News.AllNews(ctx, cases)
 	unread, err := s.News.Unseen(events)
 	if err != nil { // the list is right all the same
-		s.Warn("%v", err)
+		s.Replica.Warn("%v", err)
 	}
 	f.Cases, f.Events, f.Unread = cases, events, append([]news.News{}, unread...)
-	f.own = local.LoadRecorded(s.Home.VaultDir(s.Name()))
-	return cmp.Or(heard.Enough(), s.Releases.Explained(s.Council().Now()), doubt)
+	f.own = local.LoadRecorded(s.Replica.Home.VaultDir(s.Replica.Name()))
+	return cmp.Or(heard.Enough(), s.Replica.Releases.Explained(s.Replica.Council().Now()), doubt)
 }
 
 // GatherData is the second half of Gather, which asks the holders too.
 func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	glance := follow.Begin(ctx, s)
 	defer glance.Stop()
-	st, err := s.Status(ctx, status.StatusSamples)
-	f.Ends = s.Ends(ctx)
+	st, err := s.Inspector.Status(ctx, status.StatusSamples)
+	f.Ends = s.Inspector.Ends(ctx)
 	if f.Note(PartData, err); err != nil {
 		return
 	}
 	f.Status, f.Evidence = st, status.Evidence(ctx, s.Replica)
-	f.Margin, f.Readiness = st.CountLosses(f.Ends), charters.ReadinessOf(s.Chain(), f.Now)
+	f.Margin, f.Readiness = st.CountLosses(f.Ends), charters.ReadinessOf(s.Replica.Chain(), f.Now)
 	f.Sources, err = s.Catalog.Sources(ctx)
 	f.Note(PartSources, err)
 	f.Due, f.Growth, f.Closed = glance.Open(st)

@@ -18,12 +18,12 @@ type Handover struct {
 
 // HandoverOf judges the former seats by a status of now.
 func HandoverOf(s *vault.Session, st status.Status) (h Handover) {
-	for _, m := range follow.HandedOver(s.Chain(), s.Chain().First()) {
+	for _, m := range follow.HandedOver(s.Replica.Chain(), s.Replica.Chain().First()) {
 		at := slices.IndexFunc(st.Holders, func(holder status.HolderStatus) bool { return holder.Node == m.Node })
 		holds := at >= 0
 		hasLogs := st.Buckets.Without(map[ident.PublicKey]bool{m.Node: true}).Missing > st.Buckets.Without(nil).Missing
 		switch {
-		case s.Charter().Admits(m.Operator): // it stays a holder
+		case s.Replica.Charter().Admits(m.Operator): // it stays a holder
 		case holds && st.Holders[at].Err != nil && !runsHere(s, m.Name): // it may be dead, and the verdict says what is missing
 		case holds || hasLogs:
 			h.Moving = append(h.Moving, m.Name)
@@ -37,8 +37,8 @@ func HandoverOf(s *vault.Session, st status.Status) (h Handover) {
 }
 
 func runsHere(s *vault.Session, name string) bool {
-	layout, err := seats.Load(s.Home.Dir)
-	if err != nil || layout.Network() != s.Charter().Network {
+	layout, err := seats.Load(s.Replica.Home.Dir)
+	if err != nil || layout.Network() != s.Replica.Charter().Network {
 		return false
 	}
 	return slices.ContainsFunc(layout.Active(), func(seat seats.Seat) bool { return seat.Name() == name })

@@ -23,19 +23,19 @@ const (
 )
 
 func longPastOff(_ context.Context, s *vault.Session) ([]concern.Concern, error) {
-	t := s.Charter().Terms()
-	if t.Expiry == (ledger.Expiry{}) || longpast.Of(s.Chain()).On() {
+	t := s.Replica.Charter().Terms()
+	if t.Expiry == (ledger.Expiry{}) || longpast.Of(s.Replica.Chain()).On() {
 		return nil, nil
 	}
 	window := max(t.Retention, time.Duration(t.Expiry.After)*time.Second)
 	subject := "what one key deletes unnoticed can be gone for good after " + prose.FormatSpan(window)
-	next := "holdfast vault change " + prose.Mark(!s.Charter().Upgraded(), "--upgrade ") + "--long-past --phrase-file KIT"
+	next := "holdfast vault change " + prose.Mark(!s.Replica.Charter().Upgraded(), "--upgrade ") + "--long-past --phrase-file KIT"
 	return []concern.Concern{note(LongPastOff, subject, next)}, nil
 }
 
 // askLongPast needs a device that reads, since no other can tell a new snapshot from the copy of an old one.
 func (f *Facts) askLongPast(ctx context.Context, s *vault.Session) {
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		return
 	}
 	survey := longpast.NewSurvey(s.Catalog)
@@ -58,7 +58,7 @@ func overdueBackups(ctx context.Context, s *vault.Session, survey *longpast.Surv
 		if late, err := survey.Overdue(ctx, of); err != nil {
 			return nil, err
 		} else if late {
-			devices[s.History.DeviceName(of.Lane)] = true
+			devices[s.Replica.History.DeviceName(of.Lane)] = true
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(devices)) {

@@ -34,21 +34,21 @@ type Moves struct {
 
 // movesOf follows CountCopies.
 func (f Facts) movesOf(s *vault.Session) Moves {
-	if oldvault.Is(s.Home, s.Name()) {
+	if oldvault.Is(s.Replica.Home, s.Replica.Name()) {
 		return f.movesOfOld(s)
 	}
-	unfinished, _ := oldvault.Unfinished(s.Home, s.Vault())
-	return Moves{Filling: unfinished.NewName, Old: slices.DeleteFunc(oldvault.Of(s.Home, Profiles(s.Home, s.Vault())...), func(name string) bool {
-		p, _ := s.Home.Load(name)
+	unfinished, _ := oldvault.Unfinished(s.Replica.Home, s.Replica.Vault())
+	return Moves{Filling: unfinished.NewName, Old: slices.DeleteFunc(oldvault.Of(s.Replica.Home, Profiles(s.Replica.Home, s.Replica.Vault())...), func(name string) bool {
+		p, _ := s.Replica.Home.Load(name)
 		old, err := p.FirstCharter()
-		storeIsGivenUp := seats.IsNetwork(old.Network) && old.Network != s.Charter().Network
+		storeIsGivenUp := seats.IsNetwork(old.Network) && old.Network != s.Replica.Charter().Network
 		return err != nil || storeIsGivenUp
 	})}
 }
 
 func (f Facts) movesOfOld(s *vault.Session) Moves {
-	gap, isOpen := oldvault.GapOf(s.Home, s.Vault(), oldvault.WritesOf(s.Replica))
-	found := Moves{Folder: s.Home.VaultDir(s.Name()), Spare: !isOpen, Gap: gap}
+	gap, isOpen := oldvault.GapOf(s.Replica.Home, s.Replica.Vault(), oldvault.WritesOf(s.Replica))
+	found := Moves{Folder: s.Replica.Home.VaultDir(s.Replica.Name()), Spare: !isOpen, Gap: gap}
 	found.CopyHelps = !gap.Unproven && f.Standing.Freshness == ledger.FreshProven
 	ending := map[string]bool{} // a friend has given notice
 	eachDestination(s, func(_ offsite.Config, r destination.Record) { ending[r.ID] = !r.Ends.IsZero() })

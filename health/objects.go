@@ -13,7 +13,7 @@ import (
 const ObjectsExposed concern.Kind = "objects_exposed"
 
 func exposedObjects(ctx context.Context, s *vault.Session) ([]concern.Concern, error) {
-	exposed, err := s.Catalog.ExposedObjects(ctx, s.DeviceLanes())
+	exposed, err := s.Catalog.ExposedObjects(ctx, s.Replica.DeviceLanes())
 	if len(exposed) == 0 {
 		return nil, err
 	}
@@ -21,7 +21,7 @@ func exposedObjects(ctx context.Context, s *vault.Session) ([]concern.Concern, e
 		Kind: ObjectsExposed, Severity: concern.Note, Next: "run holdfast hold objects on a device with full rights",
 		Subject: fmt.Sprintf("routine expiry can delete %s with objects that an earlier release has stored", prose.Plural(len(exposed), "snapshot")),
 	}
-	if !s.Charter().Upgraded() {
+	if !s.Replica.Charter().Upgraded() {
 		c.Next = "run holdfast vault change --upgrade --phrase-file KIT, and then holdfast hold objects"
 	}
 	return []concern.Concern{c}, nil

@@ -31,9 +31,9 @@ func CountCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
 	newest := newestCommit(s)
 	hasOpenWrites := st.Buckets != nil && (st.Buckets.Uncommitted > 0 || st.Buckets.Doubt() != nil)
 	eachDestination(s, func(config offsite.Config, r destination.Record) {
-		c := copyOf(r, st.OnlyHere.Kit, s.Options.Now())
+		c := copyOf(r, st.OnlyHere.Kit, s.Replica.Options.Now())
 		// What an undo has brought back counts as new, since a run passes over what is deleted.
-		c.Behind = hasOpenWrites || c.Lacks(newest) || len(s.Releases.UndoneSince(r.Complete)) > 0
+		c.Behind = hasOpenWrites || c.Lacks(newest) || len(s.Replica.Releases.UndoneSince(r.Complete)) > 0
 		if st.Gone > 0 || st.Report.LostCount > 0 {
 			recalled := offsite.Recall(config, r)
 			c.Has, c.Away = recalled.Has, recalled.Away
@@ -49,30 +49,30 @@ func CountCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
 func FindLeads(ctx context.Context, s *vault.Session, st *status.Status) {
 	if st.IsLost() {
 		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // they may be among what is lost
-		st.Rescue.Leads = situation.Of(s.Home.Dir, s.Charter()).LeadsWith(situation.Told{Machines: machines})
+		st.Rescue.Leads = situation.Of(s.Replica.Home.Dir, s.Replica.Charter()).LeadsWith(situation.Told{Machines: machines})
 	}
 }
 
 // MayHaveCopy reports whether this machine, or another of the vault, may keep an off-site copy.
 func MayHaveCopy(s *vault.Session) bool {
-	return HasOtherMachines(s) || slices.ContainsFunc(Profiles(s.Home, s.Vault()), func(name string) bool { return destination.Any(s.Home, name) })
+	return HasOtherMachines(s) || slices.ContainsFunc(Profiles(s.Replica.Home, s.Replica.Vault()), func(name string) bool { return destination.Any(s.Replica.Home, name) })
 }
 
 func eachDestination(s *vault.Session, do func(offsite.Config, destination.Record)) {
-	for _, name := range Profiles(s.Home, s.Vault()) {
-		p, _ := s.Home.Load(name) // Profiles has just read it
-		records, _ := destinationsOf(s.Home, name)
+	for _, name := range Profiles(s.Replica.Home, s.Replica.Vault()) {
+		p, _ := s.Replica.Home.Load(name) // Profiles has just read it
+		records, _ := destinationsOf(s.Replica.Home, name)
 		for _, r := range records {
-			do(offsite.Config{Home: s.Home, Profile: p, Options: s.Options}, r)
+			do(offsite.Config{Home: s.Replica.Home, Profile: p, Options: s.Replica.Options}, r)
 		}
 	}
 }
 
 // HasOtherMachines reports whether the vault has a device that is not in this home. Its copies are in no ledger.
 func HasOtherMachines(s *vault.Session) bool {
-	others := s.History.Devices()
-	for _, name := range Profiles(s.Home, s.Vault()) {
-		if p, err := s.Home.Load(name); err == nil {
+	others := s.Replica.History.Devices()
+	for _, name := range Profiles(s.Replica.Home, s.Replica.Vault()) {
+		if p, err := s.Replica.Home.Load(name); err == nil {
 			others = slices.DeleteFunc(others, func(d history.Device) bool { return d.Grant.Device == p.Device.Public() })
 		}
 	}
@@ -81,7 +81,7 @@ func HasOtherMachines(s *vault.Session) bool {
 
 // newestCommit returns the time of the newest snapshot or commit of the buckets, by the later of the clocks that it has.
 func newestCommit(s *vault.Session) (newest time.Time) {
-	for _, lane := range s.History.Lanes {
+	for _, lane := range s.Replica.History.Lanes {
 		for _, l := range lane {
 			if l.IsSnapshot() || l.IsBucketCommit() {
 				newest = slices.MaxFunc([]time.Time{newest, l.Time, time.UnixMilli(l.Entry.Clock)}, time.Time.Compare)

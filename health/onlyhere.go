@@ -20,16 +20,16 @@ func findKit(s *vault.Session, st *status.Status) {
 	if hasMadeVault(s) { // to any other machine, a kit has been brought from elsewhere
 		find = keptkit.FindAll
 	}
-	st.OnlyHere.Kit = len(find(s.Home, s.Vault()).Files) > 0
+	st.OnlyHere.Kit = len(find(s.Replica.Home, s.Replica.Vault()).Files) > 0
 	if st.Places != nil {
-		st.Places.NeedsKitCopy = st.OnlyHere.Kit && len(s.Charter().Guardians) == 0
+		st.Places.NeedsKitCopy = st.OnlyHere.Kit && len(s.Replica.Charter().Guardians) == 0
 	}
 }
 
 // hasMadeVault reports whether no other device was enrolled before this one.
 func hasMadeVault(s *vault.Session) bool {
-	own := s.History.Grants[s.Profile.Device.Public()]
-	return !slices.ContainsFunc(s.History.Devices(), func(d history.Device) bool { return d.Grant.Issued < own.Issued })
+	own := s.Replica.History.Grants[s.Replica.Profile.Device.Public()]
+	return !slices.ContainsFunc(s.Replica.History.Devices(), func(d history.Device) bool { return d.Grant.Issued < own.Issued })
 }
 
 // IsCalledSafe reports whether a good verdict may have the word. It follows CountCopies.

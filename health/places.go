@@ -49,7 +49,7 @@ func Margin(st status.Status) string {
 }
 
 func notOnPaper(s *vault.Session) []string {
-	lacking := keptkit.NotOnPaper(s.Home, s.Profile)
+	lacking := keptkit.NotOnPaper(s.Replica.Home, s.Replica.Profile)
 	return slices.Concat(lacking.Disks, lacking.Copies)
 }
 

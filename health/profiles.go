@@ -31,23 +31,23 @@ func Profiles(h local.Home, id ident.CID) []string {
 
 // seesLess reports whether a session may not read, while another profile of its vault on this machine may.
 func seesLess(s *vault.Session) bool {
-	names := Profiles(s.Home, s.Vault())
-	if len(s.Profile.Identities) > 0 || len(names) == 0 {
+	names := Profiles(s.Replica.Home, s.Replica.Vault())
+	if len(s.Replica.Profile.Identities) > 0 || len(names) == 0 {
 		return false
 	}
-	first, err := s.Home.Load(names[0])
+	first, err := s.Replica.Home.Load(names[0])
 	return err == nil && len(first.Identities) > 0
 }
 
 // foreignSnapshots checks the key of every profile, since a job or a watch looks as only one of them.
 func foreignSnapshots(_ context.Context, s *vault.Session) ([]concern.Concern, error) {
 	all, failed := lossalarm.OfForeign(s.Replica)
-	for _, name := range Profiles(s.Home, s.Vault()) {
-		p, err := s.Home.Load(name)
-		if failed = errors.Join(failed, err); err != nil || p.Device.Public() == s.Device() {
+	for _, name := range Profiles(s.Replica.Home, s.Replica.Vault()) {
+		p, err := s.Replica.Home.Load(name)
+		if failed = errors.Join(failed, err); err != nil || p.Device.Public() == s.Replica.Device() {
 			continue
 		}
-		found, err := lossalarm.OfForeign(&replica.Replica{Home: s.Home, Profile: p, History: s.History, Releases: s.Releases})
+		found, err := lossalarm.OfForeign(&replica.Replica{Home: s.Replica.Home, Profile: p, History: s.Replica.History, Releases: s.Replica.Releases})
 		for _, c := range found {
 			c.Next += " --vault " + name
 			all = append(all, c)

@@ -83,12 +83,12 @@ func (f *Facts) askSources(ctx context.Context, s *vault.Session) {
 
 // idleGateways needs the ledger, because a gateway that has stopped does not learn of its successor.
 func (f *Facts) idleGateways(s *vault.Session) (all []concern.Concern, failed error) {
-	for _, name := range Profiles(s.Home, f.Vault) {
-		p, err := s.Home.Load(name)
-		if failed = errors.Join(failed, err); err != nil || f.Status.Buckets.TakenFrom(p.Device.Public(), s.History) {
+	for _, name := range Profiles(s.Replica.Home, f.Vault) {
+		p, err := s.Replica.Home.Load(name)
+		if failed = errors.Join(failed, err); err != nil || f.Status.Buckets.TakenFrom(p.Device.Public(), s.Replica.History) {
 			continue
 		}
-		found, err := bucketview.IdleGateway(s.Home, name, s.Options.Now())
+		found, err := bucketview.IdleGateway(s.Replica.Home, name, s.Replica.Options.Now())
 		all, failed = append(all, found...), errors.Join(failed, err)
 	}
 	return all, failed

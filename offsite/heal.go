@@ -62,11 +62,11 @@ func (h *healer) heal(ctx context.Context, p *plan, readAll bool) (synced bool, 
 
 // healSome syncs first: a release looks like a loss at the holders, and a put would take a shard out of their trash.
 func (h *healer) healSome(ctx context.Context, some []placedSegment) error {
-	standing, err := h.session.Sync(ctx)
+	standing, err := h.session.Replica.Sync(ctx)
 	if err = cmp.Or(err, standing.Enough()); err != nil {
 		return err
 	}
-	some = slices.DeleteFunc(some, func(s placedSegment) bool { return h.session.Releases.Segments[s.CID] })
+	some = slices.DeleteFunc(some, func(s placedSegment) bool { return h.session.Replica.Releases.Segments[s.CID] })
 	if err := describe(ctx, h.session, some); err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func rebuild(s placedSegment, rows [][]byte) bool {
 func (h *healer) put(ctx context.Context, s placedSegment, row int, content []byte) bool {
 	number := s.Held[row]
 	node := h.shelves.node(number)
-	err := h.session.Holder(node).Put(ctx, shardrpc.Nonce{}, row, s.encoded, content)
+	err := h.session.Replica.Holder(node).Put(ctx, shardrpc.Nonce{}, row, s.encoded, content)
 	if err == nil {
 		_, err = h.shelves.get(ctx, s, row)
 	}
@@ -226,7 +226,7 @@ func describe(ctx context.Context, session *vault.Session, all []placedSegment) 
 		return err
 	}
 	for i, id := range ids {
-		known, _, err := session.Index.Segment(id)
+		known, _, err := session.Replica.Index.Segment(id)
 		if err != nil || ident.SumDagCBOR(known.Descriptor) != id {
 			return cmp.Or(err, fmt.Errorf("segment %.8s: its descriptor is not known", id.Hex()))
 		}

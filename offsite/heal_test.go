@@ -233,7 +233,7 @@ func TestCopyKeepsWhatFullNodesCannotTakeBack(t *testing.T) {
 	snapshot := s.backup(s.Merchant, dir, 300_000)
 	s.run(s.id)
 	s.loseAllShards()
-	_, err := s.Synced().Status(t.Context(), 16) // the nodes notice it, and no longer count the shards
+	_, err := s.Synced().Inspector.Status(t.Context(), 16) // the nodes notice it, and no longer count the shards
 	must(t, err)
 	for _, name := range s.Net.Names() {
 		_, err := s.Net.Break(t.Context(), testnet.Fill, name)
@@ -261,7 +261,7 @@ func TestInventoriesShowALossThatNoSampleHasMet(t *testing.T) {
 	}
 	count := len(bySegment(s.shardFiles()))
 	s.loseAllShards()
-	_, err := s.Synced().Status(t.Context(), 16) // the nodes notice it
+	_, err := s.Synced().Inspector.Status(t.Context(), 16) // the nodes notice it
 	must(t, err)
 	if suspects, err := offsite.Unlisted(t.Context(), s.config); err != nil || suspects != count {
 		t.Fatalf("%d of %d are suspects: %v", suspects, count, err)

@@ -33,8 +33,8 @@ type shelves struct {
 }
 
 func newShelves(session *vault.Session, m *custody.Map) *shelves {
-	v := &shelves{session, m, make([]atomic.Bool, len(m.Holders())), content.ReturningIn(session.Releases, session.Options.Now)}
-	for _, answer := range session.Heard() {
+	v := &shelves{session, m, make([]atomic.Bool, len(m.Holders())), content.ReturningIn(session.Replica.Releases, session.Replica.Options.Now)}
+	for _, answer := range session.Replica.Heard() {
 		for _, number := range m.Of(answer.Member.Node) {
 			v.silent[number].Store(answer.Err != nil)
 		}
@@ -113,9 +113,9 @@ func (v *shelves) inventory(ctx context.Context, node ident.PublicKey) []byte {
 	defer cancel()
 	var nonce shardrpc.Nonce
 	crand.Read(nonce[:]) // never fails
-	known, unreached := v.session.Host.Node(ctx, node)
-	signed, unanswered := v.session.Holder(node).Inventory(ctx, nonce)
-	inv, unsigned := ledger.VerifyInventory(signed, known.Certificate, v.session.Vault(), nonce)
+	known, unreached := v.session.Replica.Host.Node(ctx, node)
+	signed, unanswered := v.session.Replica.Holder(node).Inventory(ctx, nonce)
+	inv, unsigned := ledger.VerifyInventory(signed, known.Certificate, v.session.Replica.Vault(), nonce)
 	if errors.Join(unreached, unanswered, unsigned) != nil {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (v *shelves) askHolder(ctx context.Context, number int, refs []shardrpc.Ref
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, poll.WriteLimit)
-	has, err := v.undone.Await(v.session.Holder(v.node(number))).Has(limited, refs)
+	has, err := v.undone.Await(v.session.Replica.Holder(v.node(number))).Has(limited, refs)
 	cancel()
 	switch half := len(refs) / 2; {
 	case err == nil:
@@ -197,5 +197,5 @@ func (v *shelves) read(ctx context.Context, s placedSegment) [][]byte {
 
 func (v *shelves) get(ctx context.Context, s placedSegment, row int) ([]byte, error) {
 	ref := shardrpc.Ref{Segment: s.CID, Index: row}
-	return v.session.Holder(v.node(s.Held[row])).Get(ctx, ref, s.descriptor.Shards[row], s.RowSize, nil)
+	return v.session.Replica.Holder(v.node(s.Held[row])).Get(ctx, ref, s.descriptor.Shards[row], s.RowSize, nil)
 }

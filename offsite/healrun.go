@@ -44,7 +44,7 @@ func (v *healingSource) heal(ctx context.Context, p *plan) bool {
 	h := &healer{session: v.session, copy: &copiedRows{store: m.store, vault: m.inv.vault}}
 	synced, err := h.heal(ctx, p, v.readsVault(p))
 	if err != nil && ctx.Err() == nil {
-		v.session.Warn("the vault could not be compared with its off-site copy: %v", err)
+		v.session.Replica.Warn("the vault could not be compared with its off-site copy: %v", err)
 	}
 	v.looked = true
 	m.tally.Healed += int64(h.found.Healed)

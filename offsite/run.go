@@ -51,7 +51,7 @@ func (c Config) openVault(ctx context.Context) (*vault.Session, error) {
 	o := c.Options
 	o.Adds, o.Serves, o.Recurs = false, true, true
 	s, err := vault.Open(ctx, c.Home, c.Profile.Name, o)
-	if err == nil && s.Vault() != c.Profile.Vault {
+	if err == nil && s.Replica.Vault() != c.Profile.Vault {
 		return nil, errors.Join(local.ErrMoved, s.Close())
 	}
 	return s, err

@@ -157,7 +157,7 @@ func TestNewCopyOfAnOldVaultHasItsWholeLedger(t *testing.T) {
 	s.clock.Jump(40 * day)
 	s.Synced()
 	must(t, os.RemoveAll(s.job.Home.Cache))
-	if known := s.job.Synced().Releases; len(known.Certs) > 0 || !known.IsForgotten(expired) {
+	if known := s.job.Synced().Replica.Releases; len(known.Certs) > 0 || !known.IsForgotten(expired) {
 		t.Fatal("the release is not finished")
 	}
 	disk := t.TempDir()

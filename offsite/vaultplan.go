@@ -33,15 +33,15 @@ func planOf(ctx context.Context, s *vault.Session, at time.Time) (*plan, error) 
 		return nil, err
 	}
 	p := &plan{At: at, Segments: needed, Snapshots: snapshotsOf(s), Demands: demands}
-	for number := 1; number <= s.Chain().Len(); number++ {
+	for number := 1; number <= s.Replica.Chain().Len(); number++ {
 		if number > 1 {
 			p.Founding = append(p.Founding, layout.Object{Kind: layout.Succession, Number: number})
 		}
 		p.Founding = append(p.Founding, layout.Object{Kind: layout.Charter, Number: number})
 	}
-	p.Founding = append(p.Founding, entriesOf(s.History.Lanes[s.Charter().Owner])...)
-	for _, lane := range s.DeviceLanes() {
-		p.Lanes = append(p.Lanes, entriesOf(s.History.Lanes[lane]))
+	p.Founding = append(p.Founding, entriesOf(s.Replica.History.Lanes[s.Replica.Charter().Owner])...)
+	for _, lane := range s.Replica.DeviceLanes() {
+		p.Lanes = append(p.Lanes, entriesOf(s.Replica.History.Lanes[lane]))
 	}
 	p.addReleases(s)
 	return p, nil
@@ -58,9 +58,9 @@ func entriesOf(lane []history.Link) []layout.Object {
 func neededSegments(s *vault.Session, needs needs) (all []segment, from origins, _ error) {
 	holds, count := needs.byLongestHold()
 	all, from = make([]segment, 0, min(count, mostPresumed)), origins{}
-	for _, lane := range s.DeviceLanes() {
-		for _, l := range s.History.Lanes[lane] {
-			in := s.History.Introduced.Entries[l.CID]
+	for _, lane := range s.Replica.DeviceLanes() {
+		for _, l := range s.Replica.History.Lanes[lane] {
+			in := s.Replica.History.Introduced.Entries[l.CID]
 			for rows, number := in.Rows, in.First; len(rows) > 0; number++ {
 				var row history.PlacedRow
 				row, rows = history.NextRow(rows)
@@ -75,7 +75,7 @@ func neededSegments(s *vault.Session, needs needs) (all []segment, from origins,
 		return nil, nil, fmt.Errorf("snapshots need %d segments of entries that have not arrived", absent)
 	}
 	// A release whose request no member shows leaves its snapshots listed, and still takes its segments.
-	all = slices.DeleteFunc(all, func(needed segment) bool { return s.Releases.Segments[needed.ID] })
+	all = slices.DeleteFunc(all, func(needed segment) bool { return s.Replica.Releases.Segments[needed.ID] })
 	slices.Reverse(all)
 	return all, from, nil
 }
@@ -85,18 +85,18 @@ const mostPresumed = 1 << 20
 
 // needsOf also has the history read the entries that introduce the needed segments.
 func needsOf(ctx context.Context, s *vault.Session, at time.Time) (_ needs, grown []growth, _ error) {
-	n, kept := newNeeds(at), s.History.Kept()
-	for _, lane := range s.DeviceLanes() {
-		if _, err := segments.Needed(ctx, s.Replica, lane, s.History.Height(lane)); err != nil {
+	n, kept := newNeeds(at), s.Replica.History.Kept()
+	for _, lane := range s.Replica.DeviceLanes() {
+		if _, err := segments.Needed(ctx, s.Replica, lane, s.Replica.History.Height(lane)); err != nil {
 			return n, nil, err
 		}
 		var live []history.Link
-		for _, l := range s.History.Lanes[lane] {
-			if l.Entry.Kind == ledger.KindSnapshot && !s.Releases.IsForgotten(l.CID) {
+		for _, l := range s.Replica.History.Lanes[lane] {
+			if l.Entry.Kind == ledger.KindSnapshot && !s.Replica.Releases.IsForgotten(l.CID) {
 				live = append(live, l)
 			}
 		}
-		s.FetchBodies(ctx, live)
+		s.Replica.FetchBodies(ctx, live)
 		sofar, next := ledger.Numbers{}, 0
 		for set, err := range segments.ReferenceSets(ctx, s.Replica, live) {
 			if err != nil {
@@ -121,12 +121,12 @@ func (p *plan) addReleases(s *vault.Session) {
 		}
 		files[r.Request] = append(files[r.Request], layout.Object{Kind: layout.Release, ID: id})
 	}
-	for r := range s.Releases.Finished(s.Vault()) {
-		if id := r.CID(); s.Releases.Certs[id] == nil {
+	for r := range s.Replica.Releases.Finished(s.Replica.Vault()) {
+		if id := r.CID(); s.Replica.Releases.Certs[id] == nil {
 			add(id, r, false)
 		}
 	}
-	for id, r := range s.Releases.Certs {
+	for id, r := range s.Replica.Releases.Certs {
 		if r.Forgets() || r.TakenBack() {
 			add(id, r.Content, r.TakenBack())
 		}

@@ -14,12 +14,12 @@ import (
 
 // snapshotsOf leaves out objects and tag records, which belong to no source.
 func snapshotsOf(s *vault.Session) (all []snapshot) {
-	for _, lane := range s.DeviceLanes() {
-		for _, l := range s.History.Lanes[lane] {
+	for _, lane := range s.Replica.DeviceLanes() {
+		for _, l := range s.Replica.History.Lanes[lane] {
 			if l.MayBeBackup() || l.IsBucketCommit() {
 				all = append(all, snapshot{
 					Entry: l.CID, Source: sourceID{lane, l.Entry.Source}, Height: l.Entry.Height, Time: l.Time,
-					Deleted: s.Releases.IsForgotten(l.CID), DeletedBy: s.Releases.Forgotten[l.CID], IsCommit: l.IsBucketCommit(),
+					Deleted: s.Replica.Releases.IsForgotten(l.CID), DeletedBy: s.Replica.Releases.Forgotten[l.CID], IsCommit: l.IsBucketCommit(),
 				})
 			}
 		}

@@ -53,7 +53,7 @@ func (v *vaultSource) now() time.Time {
 	if v.session == nil {
 		return v.config.now()
 	}
-	return v.session.Options.Now()
+	return v.session.Replica.Options.Now()
 }
 
 func (v *vaultSource) Plan(ctx context.Context) (_ *plan, err error) {
@@ -63,7 +63,7 @@ func (v *vaultSource) Plan(ctx context.Context) (_ *plan, err error) {
 		}
 	}
 	begun := time.Now()
-	standing, err := v.session.Sync(ctx)
+	standing, err := v.session.Replica.Sync(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -71,19 +71,19 @@ func (v *vaultSource) Plan(ctx context.Context) (_ *plan, err error) {
 	if err != nil {
 		return nil, err
 	}
-	v.charters.Include(v.session.Chain())
-	p.Chain, p.Charters = v.session.Chain(), &v.charters
+	v.charters.Include(v.session.Replica.Chain())
+	p.Chain, p.Charters = v.session.Replica.Chain(), &v.charters
 	p.Signer = &firstupload.Signer{
-		Vault: v.session.Vault(), Owner: p.Chain.First().Owner, Device: v.session.Profile.Device, Grant: v.session.Profile.Grant,
+		Vault: v.session.Replica.Vault(), Owner: p.Chain.First().Owner, Device: v.session.Replica.Profile.Device, Grant: v.session.Replica.Profile.Grant,
 	}
 	if p.Answered, err = v.config.Book().Answered(); err != nil { // the owner is then asked again
-		v.session.Warn("%v", err)
+		v.session.Replica.Warn("%v", err)
 	}
 	return p, standing.Enough()
 }
 
 func (v *vaultSource) Permanent(ctx context.Context, asked []ident.CID) map[ident.CID]bool {
-	return releases.Permanent(ctx, v.session.Council(), asked)
+	return releases.Permanent(ctx, v.session.Replica.Council(), asked)
 }
 
 func (v *vaultSource) Prepare(ctx context.Context, wanted []layout.Object) error {
@@ -101,7 +101,7 @@ func (v *vaultSource) Prepare(ctx context.Context, wanted []layout.Object) error
 	v.prepareEntries(ctx, byKind[layout.Entry])
 	v.prepareCertificates(ctx, byKind[layout.Release])
 	if requests := byKind[layout.Request]; len(requests) > 0 {
-		v.session.Releases.Recall(ctx, v.session.Council(), func(request ident.CID) bool { return requests[request] })
+		v.session.Replica.Releases.Recall(ctx, v.session.Replica.Council(), func(request ident.CID) bool { return requests[request] })
 	}
 	if _, err := segments.Descriptors(ctx, v.session.Replica, fetched); err != nil { // the index then locates them
 		return err
@@ -116,14 +116,14 @@ func (v *vaultSource) Prepare(ctx context.Context, wanted []layout.Object) error
 func (v *vaultSource) prepareEntries(ctx context.Context, wanted map[ident.CID]bool) {
 	var links []history.Link
 	v.entries = map[ident.CID]history.Link{}
-	for _, lane := range v.session.History.Lanes {
+	for _, lane := range v.session.Replica.History.Lanes {
 		for _, l := range lane {
 			if wanted[l.CID] {
 				v.entries[l.CID], links = l, append(links, l)
 			}
 		}
 	}
-	v.session.FetchBodies(ctx, links)
+	v.session.Replica.FetchBodies(ctx, links)
 }
 
 // prepareCertificates asks the members for those of finished releases, which a client does not keep.
@@ -131,15 +131,15 @@ func (v *vaultSource) prepareCertificates(ctx context.Context, wanted map[ident.
 	s := v.session
 	v.certs = map[ident.CID][]byte{}
 	for id := range wanted {
-		if r := s.Releases.Certs[id]; r != nil && r.Cert != nil {
+		if r := s.Replica.Releases.Certs[id]; r != nil && r.Cert != nil {
 			v.certs[id] = r.Cert
 		}
 	}
-	for _, answer := range s.Heard() {
+	for _, answer := range s.Replica.Heard() {
 		if len(v.certs) == len(wanted) || answer.Err != nil {
 			continue
 		}
-		shown, _, _ := releases.Fetch(ctx, s.Member(answer.Member), s.Vault(), 0) // the next member may have the rest
+		shown, _, _ := releases.Fetch(ctx, s.Replica.Member(answer.Member), s.Replica.Vault(), 0) // the next member may have the rest
 		for _, one := range shown {
 			said, err := ledger.ReadReleaseCertificate(one.Cert)
 			if id := said.CID(); err == nil && wanted[id] && v.certs[id] == nil && v.Fits(layout.Object{Kind: layout.Release, ID: id}, one.Cert) {
@@ -150,11 +150,11 @@ func (v *vaultSource) prepareCertificates(ctx context.Context, wanted map[ident.
 }
 
 func (v *vaultSource) Shards(ctx context.Context, id ident.CID) ([][]byte, error) {
-	known, _, err := v.session.Index.Segment(id)
+	known, _, err := v.session.Replica.Index.Segment(id)
 	if err != nil {
 		return nil, err
 	}
-	key := store.Key{Vault: v.session.Vault(), Segment: id}
+	key := store.Key{Vault: v.session.Replica.Vault(), Segment: id}
 	fileSize, _ := disk.ShardFileSize(key, known.Descriptor) // the reader words what is wrong with a descriptor
 	d, unparsed := erasure.ParseDescriptor(known.Descriptor)
 	whole, err := v.reader.WholeWithRoom(ctx, id, int64(d.K)*fileSize)
@@ -178,13 +178,13 @@ func (v *vaultSource) File(ctx context.Context, o layout.Object) ([]byte, error)
 	s := v.session
 	switch o.Kind {
 	case layout.Charter:
-		return wire.Encode(s.Chain().Charters()[o.Number-1])
+		return wire.Encode(s.Replica.Chain().Charters()[o.Number-1])
 	case layout.Succession:
-		return s.Chain().Successions()[o.Number-2].Encode()
+		return s.Replica.Chain().Successions()[o.Number-2].Encode()
 	case layout.Entry:
 		return v.entry(ctx, v.entries[o.ID])
 	case layout.Request:
-		if signed, known := s.Releases.Requests[o.ID]; known {
+		if signed, known := s.Replica.Releases.Requests[o.ID]; known {
 			return wire.Encode(verify.RequestFile{V: 1, Request: signed})
 		}
 	case layout.Release:
@@ -192,27 +192,27 @@ func (v *vaultSource) File(ctx context.Context, o layout.Object) ([]byte, error)
 			return cert, nil
 		}
 	case layout.Undo:
-		return s.Releases.Certs[o.ID].Undo, nil
+		return s.Replica.Releases.Certs[o.ID].Undo, nil
 	}
 	return nil, errUnserved
 }
 
 func (v *vaultSource) entry(ctx context.Context, l history.Link) ([]byte, error) {
-	for _, final := range v.session.Chain().Successions() { // with its acks, since another branch may have the name of its link
+	for _, final := range v.session.Replica.Chain().Successions() { // with its acks, since another branch may have the name of its link
 		if final.Entry.CID() == l.CID {
 			return final.Encode()
 		}
 	}
-	link, err := v.session.WholeLink(ctx, l)
+	link, err := v.session.Replica.WholeLink(ctx, l)
 	if err != nil {
 		return nil, err
 	}
-	if h := v.session.History; v.session.Releases.IsForgotten(l.CID) && !h.IsRead(l.CID) {
+	if h := v.session.Replica.History; v.session.Replica.Releases.IsForgotten(l.CID) && !h.IsRead(l.CID) {
 		linkguard.Remove(h.BodyPath(l)) // only the copy needs it, and nothing else would take it out of the cache
 	}
 	return link.Encode()
 }
 
 func (v *vaultSource) Fits(o layout.Object, content []byte) bool {
-	return verify.LedgerFile(v.session.Chain(), o, content) || verify.InAnyBranch(&v.charters, o, content)
+	return verify.LedgerFile(v.session.Replica.Chain(), o, content) || verify.InAnyBranch(&v.charters, o, content)
 }

@@ -12,37 +12,37 @@ import (
 // ledger that is up to date, and no loose end of an interrupted run. It also
 // holds the objects that routine expiry could take.
 func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
-	if !s.Rights().CanAppend() { // the owner may have enrolled it again
-		st, err := s.Sync(ctx)
-		if r := s.Rights(); !r.CanAppend() {
+	if !s.Replica.Rights().CanAppend() { // the owner may have enrolled it again
+		st, err := s.Replica.Sync(ctx)
+		if r := s.Replica.Rights(); !r.CanAppend() {
 			return st, fmt.Errorf("%w: its grant says %q", replica.ErrNoRight, r)
 		}
 		if err != nil {
 			return st, err
 		}
 	}
-	if err := s.ClaimLane(ctx); err != nil {
+	if err := s.Replica.ClaimLane(ctx); err != nil {
 		return poll.Standing{}, err
 	}
 	s.Holders.Prefetch()
-	st, err := s.SyncPatiently(ctx)
+	st, err := s.Replica.SyncPatiently(ctx)
 	if err != nil {
 		return st, err
 	}
-	if err := s.CheckGrant(); err != nil {
+	if err := s.Replica.CheckGrant(); err != nil {
 		return st, err
 	}
-	if err := s.Profile.CheckKeys(); err != nil {
+	if err := s.Replica.Profile.CheckKeys(); err != nil {
 		return st, err
 	}
-	if err := s.WarnLost(); err != nil {
+	if err := s.Replica.WarnLost(); err != nil {
 		return st, err
 	}
-	if err := s.CheckCharter(); err != nil {
+	if err := s.Replica.CheckCharter(); err != nil {
 		return st, err
 	}
 	s.Holders.LearnWeights(ctx)
-	if err := s.Resume(ctx); err != nil {
+	if err := s.Replica.Resume(ctx); err != nil {
 		return st, err
 	}
 	s.holdExposed(ctx)

@@ -59,7 +59,7 @@ func BenchmarkFirstByte(b *testing.B) {
 	}
 	m.Backup(file)
 	s := m.Open()
-	if _, err := s.Sync(b.Context()); err != nil {
+	if _, err := s.Replica.Sync(b.Context()); err != nil {
 		b.Fatal(err)
 	}
 	snap, err := s.Catalog.Resolve(b.Context(), "latest", catalog.Filter{})

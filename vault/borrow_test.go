@@ -54,7 +54,7 @@ func TestNewMachinesBuildOnWhatTheyHaveVerified(t *testing.T) {
 		m.Restore(last.ID(), tree)
 		if generation == 0 {
 			s := m.Synced()
-			if _, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, former.Device().String()); err != nil {
+			if _, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, former.Replica.Device().String()); err != nil {
 				t.Fatal(err)
 			}
 			s.Close()

@@ -38,7 +38,7 @@ func TestUndoOutlastsTwoReplacements(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.Forget(s, m.Owner(), chain[:3]...)
-	s.SyncReleases(ctx)
+	s.Replica.SyncReleases(ctx)
 	cases, err := s.Requests.Cases(ctx)
 	if err != nil || len(cases) == 0 {
 		t.Fatalf("%d requests, %v", len(cases), err)

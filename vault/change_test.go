@@ -61,7 +61,7 @@ func charterInForce(m *clienttest.Merchant) ledger.Charter {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
-	return s.Charter()
+	return s.Replica.Charter()
 }
 
 // TestChangeRenews: every member gets another vote key; what was stored before is read,
@@ -330,7 +330,7 @@ func approveChange(m *clienttest.Merchant, request ident.CID, key guardian.Key) 
 	s := m.Open()
 	defer s.Close()
 	signed, err := ledger.SignOpinion(key.Approval, ledger.Approve, ledger.Opinion{
-		Vault: s.Vault(), Charter: s.Charter().CID(), Request: request, Clock: ledger.Millis(time.Now()),
+		Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Request: request, Clock: ledger.Millis(time.Now()),
 	})
 	if err != nil {
 		m.T.Fatal(err)
@@ -376,10 +376,10 @@ func TestRescueAfterAnInterruptedAdmission(t *testing.T) {
 		wiped = append(wiped, was)
 	}
 	s := m.Open()
-	check(s.Sync(ctx))
+	check(s.Replica.Sync(ctx))
 	for _, w := range wiped {
-		check(s.Member(w).Key(ctx, s.Vault(), ledger.KeyNonce(now.CID())))
-		check(s.Member(w).Accept(ctx, s.Profile.Charter))
+		check(s.Replica.Member(w).Key(ctx, s.Replica.Vault(), ledger.KeyNonce(now.CID())))
+		check(s.Replica.Member(w).Accept(ctx, s.Replica.Profile.Charter))
 	}
 	s.Close()
 	if out, err = tryChange(m, charters.Change{Renew: true}); !errors.Is(err, charters.ErrWaits) {
@@ -410,8 +410,8 @@ func TestPassedRequestLetsNoStrangerFreeze(t *testing.T) {
 	if err != nil || k.State != ledger.StatePassed {
 		t.Fatalf("%s, %v", k.State, err)
 	}
-	for _, member := range s.Charter().Members {
-		if _, err := s.LedgerClient.Member(member.Node, ident.Signed{}).Freeze(t.Context(), s.Vault(), k.Papers.Successor); !errors.Is(err, ledger.ErrForbidden) {
+	for _, member := range s.Replica.Charter().Members {
+		if _, err := s.Replica.LedgerClient.Member(member.Node, ident.Signed{}).Freeze(t.Context(), s.Replica.Vault(), k.Papers.Successor); !errors.Is(err, ledger.ErrForbidden) {
 			t.Errorf("%s, asked to freeze: %v", member.Name, err)
 		}
 	}

@@ -31,11 +31,11 @@ func TestSegmentLostDuringCheck(t *testing.T) {
 	m.Backup(tree)
 	s := m.Open()
 	defer s.Close()
-	standing, err := s.Sync(t.Context())
+	standing, err := s.Replica.Sync(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	st, err := s.Status(t.Context(), status.StatusSamples)
+	st, err := s.Inspector.Status(t.Context(), status.StatusSamples)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestShardsLostAfterTheyWereRead(t *testing.T) {
 	}
 	s := m.Open()
 	defer s.Close()
-	standing, err := s.Sync(t.Context())
+	standing, err := s.Replica.Sync(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestReturnedShardsOffsetNoLoss(t *testing.T) {
 	}
 	s := m.Open()
 	defer s.Close()
-	standing, err := s.Sync(t.Context())
+	standing, err := s.Replica.Sync(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

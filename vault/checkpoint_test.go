@@ -105,7 +105,7 @@ func usedBy(m *clienttest.Merchant) int64 {
 func viewOf(m *clienttest.Merchant, ref string) (*vault.Session, *catalog.View) {
 	m.T.Helper()
 	s := m.Open()
-	if _, err := s.Sync(m.T.Context()); err != nil {
+	if _, err := s.Replica.Sync(m.T.Context()); err != nil {
 		m.T.Fatal(err)
 	}
 	snap, err := s.Catalog.Resolve(m.T.Context(), ref, catalog.Filter{})
@@ -259,7 +259,7 @@ func TestInterruptedBackup(t *testing.T) {
 	}
 	files := restorePart(m, last.ID(), tree)
 	s := m.Open()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Catalog.Resolve(t.Context(), "latest", catalog.Filter{}); !errors.Is(err, catalog.ErrOnlyPartial) {
@@ -564,7 +564,7 @@ func TestSegmentsOfCheckpointsAreIntroducedOnce(t *testing.T) {
 		t.Fatalf("%d snapshots, %v", len(all), err)
 	}
 	for _, snap := range all {
-		body, err := s.Body(t.Context(), snap.Link)
+		body, err := s.Replica.Body(t.Context(), snap.Link)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ func TestCheckCountsVotesAtItsEnd(t *testing.T) {
 	m := createCoded(t, n, mustCode(t, "1/4"))
 	m.Backup(makeTree(t, 3))
 	s := m.Open()
-	before, err := s.Sync(t.Context())
+	before, err := s.Replica.Sync(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestCheckVouchesForNoNewHolder(t *testing.T) {
 	m := createCoded(t, n, mustCode(t, "2/4"))
 	m.Backup(makeTree(t, 3))
 	s := m.Open()
-	before, err := s.Sync(ctx)
+	before, err := s.Replica.Sync(ctx)
 	must(before, err)
 	h, err := check.Run(ctx, s, check.Options{ReadData: 1})
 	must(h, err)

@@ -136,7 +136,7 @@ func TestLoneMemberUsesUpNoReminder(t *testing.T) {
 	if done := m.Forget(s, m.Owner(), first.ID()); len(done) != 1 {
 		t.Fatalf("carried out: %+v", done)
 	}
-	where := lookup.Lookup{Vault: s.Vault(), Bootstrap: n.Bootstrap()[:1], Options: m.Options()}
+	where := lookup.Lookup{Vault: s.Replica.Vault(), Bootstrap: n.Bootstrap()[:1], Options: m.Options()}
 	for _, away := range []string{"node-2", "node-3", "node-4"} {
 		if _, err := n.Break(t.Context(), testnet.Kill, away); err != nil {
 			t.Fatal(err)

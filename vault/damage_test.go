@@ -51,7 +51,7 @@ func TestBackupSendsAgainWhatItsSamplesFindDamaged(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Holders.Weights.Nodes = nil
-		for _, member := range s.Charter().Members {
+		for _, member := range s.Replica.Charter().Members {
 			s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Weight: ledger.FullWeight, Lacks: true})
 		}
 		r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
@@ -70,7 +70,7 @@ func TestBackupSendsAgainTheFoldersThatItCannotRead(t *testing.T) {
 	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 16)
 	m.Backup(tree)
 	s := m.Open()
-	cache := s.Home.CacheDir(s.Vault())
+	cache := s.Replica.Home.CacheDir(s.Replica.Vault())
 	s.Close()
 	if err := os.RemoveAll(filepath.Join(cache, "directories")); err != nil {
 		t.Fatal(err)

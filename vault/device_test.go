@@ -28,7 +28,7 @@ import (
 // trySync opens the vault and looks at it.
 func trySync(m *clienttest.Merchant) (*vault.Session, error) {
 	s := m.Open()
-	_, err := s.Sync(m.T.Context())
+	_, err := s.Replica.Sync(m.T.Context())
 	return s, err
 }
 
@@ -81,7 +81,7 @@ func TestJoinByInvitation(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer old.Close()
-	if _, err := old.Sync(t.Context()); err != nil {
+	if _, err := old.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := old.Catalog.Read(t.Context(), snap, nil); !errors.Is(err, replica.ErrNoRight) {
@@ -217,8 +217,8 @@ func TestAddAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := trySync(host)
-	if err != nil || s.Rights() != ledger.Append {
-		t.Errorf("rights %s, %v", s.Rights(), err)
+	if err != nil || s.Replica.Rights() != ledger.Append {
+		t.Errorf("rights %s, %v", s.Replica.Rights(), err)
 	}
 	p, err := host.Home.Load("shop")
 	if err != nil || len(p.Identities) != 0 {

@@ -57,7 +57,7 @@ func TestPolicyAsksForWhatMayGo(t *testing.T) {
 		t.Errorf("under retention: %d leave, %d later, %d are asked for", len(c.Leave), len(c.Later), len(c.Unasked()))
 	}
 	for id, w := range c.Later {
-		if follows := c.AllWaits[id].Until.Sub(w.Until); follows != s.Charter().Terms().Cooling {
+		if follows := c.AllWaits[id].Until.Sub(w.Until); follows != s.Replica.Charter().Terms().Cooling {
 			t.Errorf("%v are counted after the request, and not the cooling-off", follows)
 		}
 		if left := time.Until(w.Until); left <= 0 || left > time.Hour {

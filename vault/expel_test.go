@@ -25,7 +25,7 @@ func getsShards(m *clienttest.Merchant, operator ident.PublicKey, tree string) b
 	r := m.Backup(tree)
 	s := m.Synced()
 	defer s.Close()
-	p, err := s.Body(m.T.Context(), r.Final.Link)
+	p, err := s.Replica.Body(m.T.Context(), r.Final.Link)
 	body, failed := ledger.ParseSnapshotBody(p)
 	if err := errors.Join(err, failed); err != nil {
 		m.T.Fatal(err)

@@ -49,7 +49,7 @@ func BenchmarkFind(b *testing.B) {
 			b.Fatal(err)
 		}
 		s := m.Open()
-		if _, err := s.Sync(b.Context()); err != nil {
+		if _, err := s.Replica.Sync(b.Context()); err != nil {
 			b.Fatal(err)
 		}
 		snaps, err := s.Catalog.Snapshots(b.Context(), catalog.Filter{})

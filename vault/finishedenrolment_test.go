@@ -39,7 +39,7 @@ func TestFinishedEnrolmentIsNamed(t *testing.T) {
 			}
 			unwanted := devices.NewDevice{Rights: ledger.Read, Request: ledger.JoinRequest{Device: key.Public(), Name: "laptop", Index: index.Recipient().String()}}
 			s := m.Synced()
-			away := s.Charter().Members[2:]
+			away := s.Replica.Charter().Members[2:]
 			for _, member := range away {
 				if _, err := n.Break(t.Context(), testnet.Kill, "operator="+member.Name); err != nil {
 					t.Fatal(err)
@@ -56,16 +56,16 @@ func TestFinishedEnrolmentIsNamed(t *testing.T) {
 			}
 
 			s = later.Synced()
-			if _, enrolled := s.History.Grants[key.Public()]; enrolled {
+			if _, enrolled := s.Replica.History.Grants[key.Public()]; enrolled {
 				t.Fatal("the failed command has enrolled the device")
 			}
 			var warnings []string
-			s.Options.Warn = func(text string) { warnings = append(warnings, text) }
+			s.Replica.Options.Warn = func(text string) { warnings = append(warnings, text) }
 			if _, err := s.Charters.Change(t.Context(), words, charters.Change{Rotate: true}); err != nil {
 				t.Fatal(err)
 			}
 			given, err := s.Charters.IdentitiesGiven(t.Context())
-			if err != nil || given[key.Public()] != s.Charter().Identity {
+			if err != nil || given[key.Public()] != s.Replica.Charter().Identity {
 				t.Fatalf("the enrolment was not finished: %v, %v", given, err)
 			}
 			if !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "device revoke "+key.Public().String()) }) {

@@ -42,11 +42,11 @@ func TestFirstSyncAsksNewMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = m.Open()
-	s.Home.Dir = os.DevNull // a profile that cannot be saved stops no Sync
-	if _, err := s.Sync(t.Context()); err != nil {
+	s.Replica.Home.Dir = os.DevNull // a profile that cannot be saved stops no Sync
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if !s.Releases.IsForgotten(gone.Final.Link.CID) {
+	if !s.Replica.Releases.IsForgotten(gone.Final.Link.CID) {
 		t.Error("the deletion is not known")
 	}
 }
@@ -75,11 +75,11 @@ func TestOlderHeadIsNotSafe(t *testing.T) {
 	s := m.Open()
 	wantVerdict := func(want status.Verdict) {
 		t.Helper()
-		standing, err := s.Sync(t.Context())
+		standing, err := s.Replica.Sync(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		st, err := s.Status(t.Context(), status.StatusSamples)
+		st, err := s.Inspector.Status(t.Context(), status.StatusSamples)
 		if got := st.Findings(standing).Verdict(); err != nil || got != want {
 			t.Errorf("%s, want %s: %v", got, want, err)
 		}

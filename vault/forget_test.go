@@ -262,7 +262,7 @@ func TestRoutineExpiry(t *testing.T) {
 	s := m.Synced()
 	old := time.Now().Add(2 * time.Second) // the members' clocks are this one's
 	clienttest.Eventually(t, "the snapshots are old enough", func() bool { return time.Now().After(old) })
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Refs: made[:2]})
@@ -354,7 +354,7 @@ func TestGuardians(t *testing.T) {
 	if done := m.Forget(s, ident.PrivateKey{}, first.ID()); len(done) != 0 {
 		t.Fatalf("carried out without approvals: %+v", done)
 	}
-	where := lookup.Lookup{Vault: s.Vault(), Bootstrap: n.Bootstrap()[1:2], Options: m.Options()}
+	where := lookup.Lookup{Vault: s.Replica.Vault(), Bootstrap: n.Bootstrap()[1:2], Options: m.Options()}
 	opine := func(k guardian.Key, stance ledger.Stance) requests.Case {
 		t.Helper()
 		v, err := visit.Open(t.Context(), where)
@@ -388,7 +388,7 @@ func TestGuardians(t *testing.T) {
 		t.Errorf("snapshots: %v", got)
 	}
 	m.Backup(tree)
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if done := m.Forget(s, ident.PrivateKey{}, second.ID()); len(done) != 0 {

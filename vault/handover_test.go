@@ -24,7 +24,7 @@ func TestASizeIsComparedWhereTheVaultLacksTheSnapshot(t *testing.T) {
 			s := newLossShop(t)
 			s.check(os.WriteFile(filepath.Join(s.dir, "orders"), make([]byte, 10_000), 0o600))
 			session := s.Synced()
-			now := session.Options.Now()
+			now := session.Replica.Options.Now()
 			s.check(session.Close())
 			last := handover.Backup{
 				Original: strings.Repeat("a", 64), Paths: [][]byte{[]byte(s.dir)}, Size: loss.Tally{Items: 300, Bytes: c.before}, Time: now.Add(-c.age).UnixMilli(),

@@ -36,7 +36,7 @@ func (s *Session) Hold(ctx context.Context, wanted []Hold) (added []Hold, err er
 	for len(holds) > 0 {
 		h := holds[0]
 		holds = holds[1:]
-		_, err := s.Append(ctx, s.Profile.Device, ledger.Entry{Kind: ledger.KindHold, Hold: h}, ledger.HoldBody())
+		_, err := s.Replica.Append(ctx, s.Replica.Profile.Device, ledger.Entry{Kind: ledger.KindHold, Hold: h}, ledger.HoldBody())
 		refused := errors.Is(err, replica.ErrGivenUp) && errors.Is(err, ledger.ErrReleasing)
 		switch {
 		case refused && len(h.Targets) > 1:
@@ -71,11 +71,11 @@ func (s *Session) newHolds(wanted []Hold) (holds []ledger.Hold) {
 		until  int64
 		strict bool
 	}
-	kept, targets := s.History.Kept(), map[terms][]ident.CID{}
+	kept, targets := s.Replica.History.Kept(), map[terms][]ident.CID{}
 	for _, w := range wanted {
 		t := terms{ledger.Millis(w.Until), w.Strict}
 		longer := kept[w.Snapshot].With(ledger.Hold{Until: t.until, Strict: t.strict})
-		if longer != kept[w.Snapshot] && w.Until.After(s.Options.Now()) {
+		if longer != kept[w.Snapshot] && w.Until.After(s.Replica.Options.Now()) {
 			kept[w.Snapshot], targets[t] = longer, append(targets[t], w.Snapshot)
 		}
 	}
@@ -90,21 +90,21 @@ func (s *Session) newHolds(wanted []Hold) (holds []ledger.Hold) {
 
 // checkHolds finds what the members would refuse before the first of several entries is made.
 func (s *Session) checkHolds(holds []ledger.Hold) error {
-	if len(holds) > 0 && !s.Charter().Upgraded() {
+	if len(holds) > 0 && !s.Replica.Charter().Upgraded() {
 		return ErrNoHolds
 	}
 	own := map[ident.CID]bool{}
-	if s.Rights() != ledger.Full {
-		for _, l := range s.History.Lanes[s.Device()] {
+	if s.Replica.Rights() != ledger.Full {
+		for _, l := range s.Replica.History.Lanes[s.Replica.Device()] {
 			own[l.CID] = true
 		}
 	}
 	for _, h := range holds {
-		if err := ledger.CheckHoldDate(s.Charter(), h, s.Options.Now()); err != nil {
+		if err := ledger.CheckHoldDate(s.Replica.Charter(), h, s.Replica.Options.Now()); err != nil {
 			return err
 		}
 		for _, target := range h.Targets {
-			if s.Rights() != ledger.Full && !own[target] {
+			if s.Replica.Rights() != ledger.Full && !own[target] {
 				return fmt.Errorf("%w: holding snapshot %.8s of another device needs full rights", replica.ErrNoRight, target.Hex())
 			}
 		}

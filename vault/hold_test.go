@@ -43,14 +43,14 @@ func TestBegunDeletionStopsNoOtherHold(t *testing.T) {
 	check(err)
 	asked, err := s.Requests.Request(t.Context(), []catalog.Snapshot{doomed}, "", m.Owner())
 	check(err)
-	release, err := ledger.Release{Vault: s.Vault(), Charter: s.Charter().CID(), Request: asked[0].Request, Segments: []ident.CID{}}.Encode()
+	release, err := ledger.Release{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Request: asked[0].Request, Segments: []ident.CID{}}.Encode()
 	check(err)
-	for _, member := range s.Charter().Members[:2] {
-		_, err := s.Member(member).Consent(t.Context(), s.Vault(), release)
+	for _, member := range s.Replica.Charter().Members[:2] {
+		_, err := s.Replica.Member(member).Consent(t.Context(), s.Replica.Vault(), release)
 		check(err)
 	}
 	added, err := s.Hold(t.Context(), wanted)
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	if !errors.Is(err, ledger.ErrReleasing) || len(added) != 2 || len(kept) != 2 || kept[doomed.Link.CID] != (ledger.Kept{}) {
 		t.Errorf("%d added, %d held: %v", len(added), len(kept), err)
 	}

@@ -42,7 +42,7 @@ func roomOf(m *clienttest.Merchant) status.Capacity {
 	m.T.Helper()
 	s := m.Synced()
 	defer s.Close()
-	st, err := s.Status(m.T.Context(), status.StatusSamples)
+	st, err := s.Inspector.Status(m.T.Context(), status.StatusSamples)
 	if err != nil {
 		m.T.Fatal(err)
 	}

@@ -27,11 +27,11 @@ func (s *Session) HoldLongPast(ctx context.Context, made history.Link) {
 	if lack != nil {
 		// SPEC: The last snapshot before the month gets the same hold, since harm can come before the month's first backup.
 		_, err = s.Hold(ctx, []Hold{{Snapshot: lack.Before.CID, Until: lack.Until}, {Snapshot: lack.State.CID, Until: lack.Until}})
-		if s.History.Kept()[lack.State.CID].Until >= ledger.Millis(lack.Until) && errors.Is(err, ledger.ErrReleasing) {
+		if s.Replica.History.Kept()[lack.State.CID].Until >= ledger.Millis(lack.Until) && errors.Is(err, ledger.ErrReleasing) {
 			return // only the snapshot before it is being deleted
 		}
 	}
 	if err != nil {
-		s.Warn("this month's first snapshot is not held for the long past; the next backup tries again: %v", err)
+		s.Replica.Warn("this month's first snapshot is not held for the long past; the next backup tries again: %v", err)
 	}
 }

@@ -77,7 +77,7 @@ func TestGuardiansSeeEarlierStrangers(t *testing.T) {
 	}
 	s := m.Open()
 	defer s.Close()
-	v, err := visit.Open(t.Context(), lookup.Lookup{Vault: s.Vault(), Network: s.Charter().Network, Bootstrap: s.Profile.Bootstrap, Options: m.Options()})
+	v, err := visit.Open(t.Context(), lookup.Lookup{Vault: s.Replica.Vault(), Network: s.Replica.Charter().Network, Bootstrap: s.Replica.Profile.Bootstrap, Options: m.Options()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -215,11 +215,11 @@ func TestACopiedKeyDisplacesNoSnapshot(t *testing.T) {
 		t.Errorf("the policy keeps %q, want %s and %s", kept, junk, own)
 	}
 	session := s.Synced()
-	foreign, err := session.MadeElsewhere()
+	foreign, err := session.Replica.MadeElsewhere()
 	if s.check(err); len(foreign) != 1 {
 		t.Fatalf("made elsewhere: %v", foreign)
 	}
-	s.check(session.CountAsSigned(foreign[0].CID))
+	s.check(session.Replica.CountAsSigned(foreign[0].CID))
 	s.check(session.Close())
 	s.waits(own) // it is a true snapshot now, and follows a loss
 }

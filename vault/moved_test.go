@@ -111,10 +111,10 @@ func statusUntil(m *clienttest.Merchant, want func(status.Status) bool) status.S
 	s := m.Open()
 	defer s.Close()
 	for {
-		if _, err := s.Sync(ctx); err != nil {
+		if _, err := s.Replica.Sync(ctx); err != nil {
 			m.T.Fatal(err)
 		}
-		st, err := s.Status(ctx, status.StatusSamples)
+		st, err := s.Inspector.Status(ctx, status.StatusSamples)
 		if err != nil {
 			m.T.Fatal(err)
 		}

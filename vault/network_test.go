@@ -276,7 +276,7 @@ func TestBrokenStream(t *testing.T) {
 	if _, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "x", Stream: &failing{3 << 20}, Program: "test"}); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a broken stream: %v", err)
 	}
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{Objects: true}); err != nil || len(all) != 0 {
@@ -309,7 +309,7 @@ func checkAfterDamage(t *testing.T) check.Health {
 	m := clienttest.CreateVault(t, n)
 	m.Backup(makeTree(t, 4))
 	s := m.Open()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true})
@@ -406,7 +406,7 @@ func TestAppendDevice(t *testing.T) {
 		t.Errorf("%d bytes were stored again after the append device lost its cache", again.Snapshot.Stats.Added)
 	}
 	s := host.Open()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
@@ -418,10 +418,10 @@ func TestAppendDevice(t *testing.T) {
 	}
 	m.Restore(first.ID(), tree)
 	owner := m.Open()
-	if _, err := owner.Sync(t.Context()); err != nil {
+	if _, err := owner.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if devices := owner.History.Devices(); len(devices) != 2 {
+	if devices := owner.Replica.History.Devices(); len(devices) != 2 {
 		t.Errorf("devices: %+v", devices)
 	}
 }

@@ -26,11 +26,11 @@ func wantVerdict(m *clienttest.Merchant, want status.Verdict) {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
-	standing, err := s.Sync(m.T.Context())
+	standing, err := s.Replica.Sync(m.T.Context())
 	if err != nil {
 		m.T.Fatal(err)
 	}
-	st, err := s.Status(m.T.Context(), status.StatusSamples)
+	st, err := s.Inspector.Status(m.T.Context(), status.StatusSamples)
 	if got := st.Findings(standing).Verdict(); err != nil || got != want {
 		m.T.Errorf("the verdict is %s, not %s: %v", got, want, err)
 	}
@@ -77,10 +77,10 @@ func TestExpiredDeviceGivesNoVerdict(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if st, err := s.Status(t.Context(), status.StatusSamples); !errors.Is(err, replica.ErrNoRight) {
+	if st, err := s.Inspector.Status(t.Context(), status.StatusSamples); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("status accepts backups: %v, %v", st.AcceptsBackups(), err)
 	}
-	if _, err := s.WhatIf(t.Context(), nil); !errors.Is(err, replica.ErrNoRight) {
+	if _, err := s.Inspector.WhatIf(t.Context(), nil); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("what if: %v", err)
 	}
 	if _, err := check.Run(t.Context(), s, check.Options{}); !errors.Is(err, replica.ErrNoRight) {
@@ -96,8 +96,8 @@ func TestWhatIfLosesIdleNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, member := range s.Charter().Members {
-		loss, err := s.WhatIf(t.Context(), []status.Party{{Kind: custody.Operator, Name: member.Name}})
+	for _, member := range s.Replica.Charter().Members {
+		loss, err := s.Inspector.WhatIf(t.Context(), []status.Party{{Kind: custody.Operator, Name: member.Name}})
 		if err != nil || loss.After.Room.Shards != 3 {
 			t.Errorf("without %s, %d shards find room: %v", member.Name, loss.After.Room.Shards, err)
 		}

@@ -14,17 +14,17 @@ import (
 //
 // SPEC: Before it writes, a device that can read them gives such objects a plain hold of 100 years.
 func (s *Session) holdExposed(ctx context.Context) {
-	lanes := []ident.PublicKey{s.Device()}
-	if s.Rights() == ledger.Full {
-		lanes = s.DeviceLanes()
+	lanes := []ident.PublicKey{s.Replica.Device()}
+	if s.Replica.Rights() == ledger.Full {
+		lanes = s.Replica.DeviceLanes()
 	}
 	exposed, err := s.Catalog.ExposedObjects(ctx, lanes)
 	if err != nil {
-		s.Options.Log.Debug("cannot look for objects that need holds", "error", err)
+		s.Replica.Options.Log.Debug("cannot look for objects that need holds", "error", err)
 		return
 	}
 	var wanted []Hold
-	until := s.Options.Now().Add(catalog.ObjectHoldTerm)
+	until := s.Replica.Options.Now().Add(catalog.ObjectHoldTerm)
 	for _, l := range exposed {
 		wanted = append(wanted, Hold{Snapshot: l.CID, Until: until})
 	}
@@ -33,8 +33,8 @@ func (s *Session) holdExposed(ctx context.Context) {
 	}
 	switch _, err := s.Hold(ctx, wanted); {
 	case errors.Is(err, ErrNoHolds):
-		s.Warn("routine expiry can delete objects that an earlier release has stored; to protect them: holdfast vault change --upgrade --phrase-file KIT")
+		s.Replica.Warn("routine expiry can delete objects that an earlier release has stored; to protect them: holdfast vault change --upgrade --phrase-file KIT")
 	case err != nil && ctx.Err() == nil:
-		s.Warn("routine expiry can delete objects that an earlier release has stored; the next command that writes tries to hold them again: %v", err)
+		s.Replica.Warn("routine expiry can delete objects that an earlier release has stored; the next command that writes tries to hold them again: %v", err)
 	}
 }

@@ -71,7 +71,7 @@ func TestReceipt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, err := p.Verify(m.Kit.Vault, s.Device(), 2, whole.Entry.CID()); err != nil || c.Size != 2 {
+	if c, err := p.Verify(m.Kit.Vault, s.Replica.Device(), 2, whole.Entry.CID()); err != nil || c.Size != 2 {
 		t.Errorf("checkpoint %+v, %v", c, err)
 	}
 }

@@ -144,7 +144,7 @@ func TestForeignKeysBeforeJoining(t *testing.T) {
 	}
 	s, other := m.Synced(), m.Kit.Entropy
 	other[0]++
-	sealed, err := local.SealKeys(other, s.Chain().Since(s.Vault()), ledger.Append, s.History.Grants[invite.Device()].Index)
+	sealed, err := local.SealKeys(other, s.Replica.Chain().Since(s.Replica.Vault()), ledger.Append, s.Replica.History.Grants[invite.Device()].Index)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,12 +152,12 @@ func TestForeignKeysBeforeJoining(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Append(t.Context(), m.Kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, body); err != nil {
+	if _, err := s.Replica.Append(t.Context(), m.Kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, body); err != nil {
 		t.Fatal(err)
 	}
 	got, err := devices.Join(t.Context(), host.Home, devices.JoinOptions{Invite: invite, Options: host.Options()})
 	if !errors.Is(err, devices.ErrNotEnrolled) {
-		t.Errorf("joined with the vault's keys: %v; error: %v", got.Profile.Keys == s.Profile.Keys, err)
+		t.Errorf("joined with the vault's keys: %v; error: %v", got.Profile.Keys == s.Replica.Profile.Keys, err)
 	}
 }
 
@@ -177,11 +177,11 @@ func TestEnrolmentOvertakenByRotation(t *testing.T) {
 	if _, err := sessiontest.CertifyChange(t, s, m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Charters.EnrolSealed(t.Context(), m.Kit.Entropy, s.History.SignedGrants[device], s.History.Grants[device]); err != nil {
+	if _, err := s.Charters.EnrolSealed(t.Context(), m.Kit.Entropy, s.Replica.History.SignedGrants[device], s.Replica.History.Grants[device]); err != nil {
 		t.Fatal(err)
 	}
-	if laptop.Synced(); s.Charter().Identity != 2 || !opensNewData(laptop, s.Charter()) {
-		t.Errorf("the reader lacks identity %d", s.Charter().Identity)
+	if laptop.Synced(); s.Replica.Charter().Identity != 2 || !opensNewData(laptop, s.Replica.Charter()) {
+		t.Errorf("the reader lacks identity %d", s.Replica.Charter().Identity)
 	}
 }
 

@@ -77,15 +77,15 @@ func TestRenewalAdoptsNoRequestWithOldKeys(t *testing.T) {
 	m := createOn(t, clienttest.NewNetwork(t, 2, 2), time.Hour)
 	prolong := func(c *ledger.Charter) error { c.Retention = 400 * 24 * 3600; return nil }
 	s := m.Open()
-	next, owner := s.Charter(), m.Kit.Entropy.OwnerKey()
-	next.Number, next.Vault, next.Prev = 2, s.Vault(), s.Vault()
+	next, owner := s.Replica.Charter(), m.Kit.Entropy.OwnerKey()
+	next.Number, next.Vault, next.Prev = 2, s.Replica.Vault(), s.Replica.Vault()
 	err := prolong(&next)
 	successor, failed := ledger.SignCharter(owner, next)
 	planted, refused := ledger.SignRequest(owner, ledger.Request{
-		Vault: s.Vault(), Charter: s.Vault(), Kind: ledger.RequestCharter, Successor: successor.CID(), Clock: ledger.Millis(s.Options.Now()),
+		Vault: s.Replica.Vault(), Charter: s.Replica.Vault(), Kind: ledger.RequestCharter, Successor: successor.CID(), Clock: ledger.Millis(s.Replica.Options.Now()),
 	})
 	for _, member := range next.Members {
-		err = errors.Join(err, s.Member(member).Request(t.Context(), s.Vault(), planted, successor))
+		err = errors.Join(err, s.Replica.Member(member).Request(t.Context(), s.Replica.Vault(), planted, successor))
 	}
 	s.Close()
 	if err := errors.Join(err, failed, refused); err != nil {

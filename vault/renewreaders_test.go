@@ -31,14 +31,14 @@ func TestRepeatedRevokeSparesANamesake(t *testing.T) {
 
 func repeatRevoke(t *testing.T, rotated bool) {
 	m := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
-	stolen := m.Joined("laptop", devices.NewDevice{Rights: ledger.Read}).Synced().Device()
+	stolen := m.Joined("laptop", devices.NewDevice{Rights: ledger.Read}).Synced().Replica.Device()
 	reader := m.Joined("reader", devices.NewDevice{Rights: ledger.Read})
 	s := m.Synced()
 	body, err := ledger.RevokeBody{Device: stolen}.Encode()
 	if err == nil {
-		_, err = s.Append(t.Context(), m.Kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, body)
+		_, err = s.Replica.Append(t.Context(), m.Kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, body)
 	}
-	if s.Flush(); err == nil && rotated {
+	if s.Replica.Flush(); err == nil && rotated {
 		err = sessiontest.KeepUntold(t, s, m.Kit.Entropy, charters.Change{Rotate: true})
 	}
 	if err != nil {
@@ -49,13 +49,13 @@ func repeatRevoke(t *testing.T, rotated bool) {
 
 	s = m.Synced()
 	_, err = s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "laptop")
-	if !errors.Is(err, history.ErrManyDevices) || !strings.Contains(err.Error(), stolen.String()) || len(s.History.Revoked) != 1 {
-		t.Fatalf("%d devices are revoked: %v", len(s.History.Revoked), err)
+	if !errors.Is(err, history.ErrManyDevices) || !strings.Contains(err.Error(), stolen.String()) || len(s.Replica.History.Revoked) != 1 {
+		t.Fatalf("%d devices are revoked: %v", len(s.Replica.History.Revoked), err)
 	}
 	if r, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, stolen.String()); err != nil || !r.Rotated {
 		t.Fatalf("rotated %v: %v", r.Rotated, err)
 	}
-	if reader.Synced(); !opensNewData(reader, s.Charter()) {
+	if reader.Synced(); !opensNewData(reader, s.Replica.Charter()) {
 		t.Error("the other reader has not got the new key")
 	}
 	if r, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "laptop"); err != nil || r.Device.Grant.Device == stolen {
@@ -71,11 +71,11 @@ func TestRepeatedRevokeOfTwoNamesakes(t *testing.T) {
 	t.Parallel()
 	m := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
 	for range 2 {
-		device := m.Joined("laptop", devices.NewDevice{Rights: ledger.Read}).Synced().Device()
+		device := m.Joined("laptop", devices.NewDevice{Rights: ledger.Read}).Synced().Replica.Device()
 		s := m.Synced()
 		body, err := ledger.RevokeBody{Device: device}.Encode()
 		if err == nil {
-			_, err = s.Append(t.Context(), m.Owner(), ledger.Entry{Kind: ledger.KindRevoke}, body)
+			_, err = s.Replica.Append(t.Context(), m.Owner(), ledger.Entry{Kind: ledger.KindRevoke}, body)
 		}
 		if err := errors.Join(err, s.Close()); err != nil {
 			t.Fatal(err)
@@ -93,15 +93,15 @@ func TestUnusableRecipientStopsNoRenewal(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
-	host := m.Joined("host", devices.NewDevice{Rights: ledger.Append}).Synced().Device()
+	host := m.Joined("host", devices.NewDevice{Rights: ledger.Append}).Synced().Replica.Device()
 	reader := m.Joined("reader", devices.NewDevice{Rights: ledger.Read})
 	s := m.Synced()
 	raise := devices.NewDevice{Rights: ledger.Read, Request: ledger.JoinRequest{Device: host, Name: "host", Index: "age1pq1q"}}
-	if _, _, err := s.Registry.AddDevice(t.Context(), m.Kit.Entropy, raise); !errors.Is(err, seal.ErrRecipient) || s.History.Grants[host].Rights != ledger.Append {
-		t.Errorf("it has %s rights: %v", s.History.Grants[host].Rights, err)
+	if _, _, err := s.Registry.AddDevice(t.Context(), m.Kit.Entropy, raise); !errors.Is(err, seal.ErrRecipient) || s.Replica.History.Grants[host].Rights != ledger.Append {
+		t.Errorf("it has %s rights: %v", s.Replica.History.Grants[host].Rights, err)
 	}
 
-	g := s.History.Grants[host]
+	g := s.Replica.History.Grants[host]
 	g.Rights, g.Index, g.Issued = ledger.Read, raise.Request.Index, g.Issued+1
 	signed, err := ledger.SignGrant(m.Kit.Entropy.OwnerKey(), g)
 	if err == nil {
@@ -111,11 +111,11 @@ func TestUnusableRecipientStopsNoRenewal(t *testing.T) {
 		t.Fatal(err)
 	}
 	var warnings []string
-	s.Options.Warn = func(text string) { warnings = append(warnings, text) }
+	s.Replica.Options.Warn = func(text string) { warnings = append(warnings, text) }
 	if _, err := s.Charters.Change(t.Context(), m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
 		t.Fatal(err)
 	}
-	if reader.Synced(); !opensNewData(reader, s.Charter()) {
+	if reader.Synced(); !opensNewData(reader, s.Replica.Charter()) {
 		t.Error("the other reader has not got the new key")
 	}
 	if !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "device revoke "+host.String()) }) {

@@ -51,7 +51,7 @@ func healthOf(m *clienttest.Merchant, part float64) check.Health {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
-	if _, err := s.Sync(m.T.Context()); err != nil {
+	if _, err := s.Replica.Sync(m.T.Context()); err != nil {
 		m.T.Fatal(err)
 	}
 	h, err := check.Run(m.T.Context(), s, check.Options{ReadData: part})

@@ -52,8 +52,8 @@ func TestRepeatedRequestRenewsReaders(t *testing.T) {
 	s := killed.Open()
 	_, err := s.Charters.Change(ctx, m.Kit.Entropy, rotation)
 	s.Close()
-	if laptop.Synced().Close(); err == nil || s.Charter().Number != 3 || opensNewData(laptop, s.Charter()) {
-		t.Fatalf("not killed half-way: charter %d: %v", s.Charter().Number, err)
+	if laptop.Synced().Close(); err == nil || s.Replica.Charter().Number != 3 || opensNewData(laptop, s.Replica.Charter()) {
+		t.Fatalf("not killed half-way: charter %d: %v", s.Replica.Charter().Number, err)
 	}
 	for _, rotation.Rotate = range []bool{false, true} {
 		next := mustChange(m, rotation)

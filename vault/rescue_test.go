@@ -36,10 +36,10 @@ func votersOf(m *clienttest.Merchant) replica.Voters {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
-	if _, err := s.Sync(m.T.Context()); err != nil {
+	if _, err := s.Replica.Sync(m.T.Context()); err != nil {
 		m.T.Fatal(err)
 	}
-	return s.Voters()
+	return s.Replica.Voters()
 }
 
 // askAgain makes a newer copy of a request, as anybody with the words can.
@@ -54,8 +54,8 @@ func askAgain(m *clienttest.Merchant, request ident.CID) ident.CID {
 	k.Request.Reason = "again"
 	signed, err := ledger.SignRequest(m.Kit.Entropy.OwnerKey(), k.Request)
 	if err == nil {
-		_, err = s.Council().Tell(m.T.Context(), func(ctx context.Context, seat poll.Seat) error {
-			return seat.Request(ctx, s.Vault(), signed, k.Papers.Successor)
+		_, err = s.Replica.Council().Tell(m.T.Context(), func(ctx context.Context, seat poll.Seat) error {
+			return seat.Request(ctx, s.Replica.Vault(), signed, k.Papers.Successor)
 		})
 	}
 	if err != nil {

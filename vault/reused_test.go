@@ -44,10 +44,10 @@ func TestMarginOfReusedSegments(t *testing.T) {
 		t.Fatalf("all holders are up: %s, %+v", r.Outcome(), r.Durability)
 	}
 	s := m.Open()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	first, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 1)
+	first, err := segments.OfLane(t.Context(), s.Replica, s.Replica.Device(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestFailedHoldersGiveNoMargin(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Holders.Weights.Nodes = nil
-	for _, member := range s.Charter().Members[:2] {
+	for _, member := range s.Replica.Charter().Members[:2] {
 		s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Lost: true, Failed: true})
 	}
 	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
@@ -111,11 +111,11 @@ func TestMarginAfterOperatorsHaveJoined(t *testing.T) {
 		t.Helper()
 		r, s := m.Backup(tree), m.Open()
 		defer s.Close()
-		standing, err := s.Sync(t.Context())
+		standing, err := s.Replica.Sync(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		st, err := s.Status(t.Context(), status.StatusSamples)
+		st, err := s.Inspector.Status(t.Context(), status.StatusSamples)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -149,7 +149,7 @@ func TestBackupAfterAdmittedLosses(t *testing.T) {
 		t.Fatalf("a holder was given up: %+v", st.Holders)
 	}
 	s := m.Open()
-	cache := s.Home.CacheDir(s.Vault())
+	cache := s.Replica.Home.CacheDir(s.Replica.Vault())
 	s.Close()
 	if err := os.Remove(filepath.Join(cache, "weights")); err != nil { // as after an hour
 		t.Fatal(err)
@@ -171,7 +171,7 @@ func TestMarginWithLackingHolders(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Holders.Weights.Nodes = nil
-		for _, member := range s.Charter().Members[:lacking] {
+		for _, member := range s.Replica.Charter().Members[:lacking] {
 			s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Weight: ledger.FullWeight, Lacks: true})
 		}
 		r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
@@ -190,10 +190,10 @@ func TestMarginWithPausedHolders(t *testing.T) {
 	m, tree := createCoded(t, n, mustCode(t, "2/5")), makeTree(t, 13)
 	m.Backup(tree)
 	s := m.Open()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	first, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 1)
+	first, err := segments.OfLane(t.Context(), s.Replica, s.Replica.Device(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,8 +37,8 @@ func TestRevokeReader(t *testing.T) {
 
 	s := m.Open()
 	r, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "gone")
-	if err != nil || !r.Rotated || s.Charter().Number != 2 || s.Charter().Identity != 2 {
-		t.Fatalf("rotated %v, charter %d with identity %d: %v", r.Rotated, s.Charter().Number, s.Charter().Identity, err)
+	if err != nil || !r.Rotated || s.Replica.Charter().Number != 2 || s.Replica.Charter().Identity != 2 {
+		t.Fatalf("rotated %v, charter %d with identity %d: %v", r.Rotated, s.Replica.Charter().Number, s.Replica.Charter().Identity, err)
 	}
 	if _, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "gone"); !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("revoked twice: %v", err)
@@ -92,12 +92,12 @@ func TestRevokeFormerReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "host")
-	if err != nil || r.Rotated || s.Charter().Identity != 1 {
-		t.Errorf("a device that could never read: rotated %v, identity %d: %v", r.Rotated, s.Charter().Identity, err)
+	if err != nil || r.Rotated || s.Replica.Charter().Identity != 1 {
+		t.Errorf("a device that could never read: rotated %v, identity %d: %v", r.Rotated, s.Replica.Charter().Identity, err)
 	}
 	r, err = s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "laptop")
-	if err != nil || !r.Rotated || s.Charter().Identity != 2 {
-		t.Fatalf("a former reader: rotated %v, identity %d: %v", r.Rotated, s.Charter().Identity, err)
+	if err != nil || !r.Rotated || s.Replica.Charter().Identity != 2 {
+		t.Fatalf("a former reader: rotated %v, identity %d: %v", r.Rotated, s.Replica.Charter().Identity, err)
 	}
 	s.Close()
 	wantSealed(t, m, reader, m.Backup(makeTree(t, 33)).ID())
@@ -139,7 +139,7 @@ func wantSealed(t *testing.T, m, gone *clienttest.Merchant, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	body, err := s.Body(t.Context(), snap.Link)
+	body, err := s.Replica.Body(t.Context(), snap.Link)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,8 +58,8 @@ func TestRevokeAfterInterruptedRotation(t *testing.T) {
 	if err != nil || !r.Rotated {
 		t.Fatalf("rotated %v: %v", r.Rotated, err)
 	}
-	if opensNewData(laptop, s.Charter()) {
-		t.Errorf("the revoked device has identity %d, which is in force", s.Charter().Identity)
+	if opensNewData(laptop, s.Replica.Charter()) {
+		t.Errorf("the revoked device has identity %d, which is in force", s.Replica.Charter().Identity)
 	}
 }
 
@@ -85,15 +85,15 @@ func TestRevokeAfterUnfinishedRenewal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.Break(t.Context(), testnet.Kill, "operator="+s.Charter().Members[0].Name); err != nil {
+	if _, err := n.Break(t.Context(), testnet.Kill, "operator="+s.Replica.Charter().Members[0].Name); err != nil {
 		t.Fatal(err)
 	}
 	r, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "laptop")
 	if err != nil || !r.Rotated {
 		t.Fatalf("rotated %v: %v", r.Rotated, err)
 	}
-	if slices.ContainsFunc(leaked, func(id seal.Identity) bool { return id.Recipient().String() == s.Charter().Recipient }) {
-		t.Errorf("the revoked device can have identity %d, which is in force", s.Charter().Identity)
+	if slices.ContainsFunc(leaked, func(id seal.Identity) bool { return id.Recipient().String() == s.Replica.Charter().Recipient }) {
+		t.Errorf("the revoked device can have identity %d, which is in force", s.Replica.Charter().Identity)
 	}
 }
 
@@ -119,13 +119,13 @@ func TestUnfinishedRaiseDisclosesNoKey(t *testing.T) {
 	if err := add(ledger.Read); err != nil {
 		t.Fatal(err)
 	}
-	if host.Synced(); !opensNewData(host, s.Charter()) {
+	if host.Synced(); !opensNewData(host, s.Replica.Charter()) {
 		t.Error("the device has not got the key with its right to read")
 	}
 	if err := add(ledger.Append); err != nil {
 		t.Fatal(err)
 	}
-	for _, member := range s.Charter().Members[1:] {
+	for _, member := range s.Replica.Charter().Members[1:] {
 		if _, err := n.Break(t.Context(), testnet.Kill, "operator="+member.Name); err != nil {
 			t.Fatal(err)
 		}
@@ -134,7 +134,7 @@ func TestUnfinishedRaiseDisclosesNoKey(t *testing.T) {
 		t.Fatalf("with one member: %v", err)
 	}
 	var sent replica.Draft
-	data, err := os.ReadFile(s.DraftPath(s.Charter().Owner))
+	data, err := os.ReadFile(s.Replica.DraftPath(s.Replica.Charter().Owner))
 	if err := errors.Join(err, wire.Decode(data, &sent)); err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func TestBackupSendsOnce(t *testing.T) {
 		clienttest.WriteRandom(t, filepath.Join(tree, "file"), size)
 		s := m.ReadyToCarry()
 		defer s.Close()
-		s.Options.SendOnce = mode
+		s.Replica.Options.SendOnce = mode
 		ctx, die := context.WithCancel(t.Context())
 		defer die()
 		count, done := new(object.Counters), make(chan struct{})
@@ -38,7 +38,7 @@ func TestBackupSendsOnce(t *testing.T) {
 		clienttest.Eventually(t, "a row is placed", func() bool { return count.Placed.Load() > 0 || ctx.Err() != nil })
 		during(die)
 		<-done
-		return r, s.Host.Written(), err
+		return r, s.Replica.Host.Written(), err
 	}
 	calm := func(func()) {}
 	clienttest.Eventually(t, "a complete backup with 1.1 bytes sent for each", func() bool { // a build may time out under load

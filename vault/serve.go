@@ -11,7 +11,7 @@ import (
 // Serve hands a synced session over to a tree, which closes it; so does an error. The session should
 // have been opened with Options.Serves.
 func (s *Session) Serve(ctx context.Context, f catalog.Filter) (v tree.Vault, err error) {
-	if err = s.CheckRead(); err == nil {
+	if err = s.Replica.CheckRead(); err == nil {
 		v.Choice, err = s.Catalog.Choice(ctx, f)
 	}
 	if err != nil {
@@ -27,7 +27,7 @@ func (s *Session) Serve(ctx context.Context, f catalog.Filter) (v tree.Vault, er
 // ServeChoice is Serve for snapshots that are chosen already.
 func (s *Session) ServeChoice(c catalog.Choice) tree.Vault {
 	return tree.Vault{
-		Choice: c, Name: s.Profile.Name, Close: func() { s.Close() },
+		Choice: c, Name: s.Replica.Profile.Name, Close: func() { s.Close() },
 		Read: func(ctx context.Context, snap catalog.Snapshot) (tree.Source, error) {
 			return s.Catalog.Read(ctx, snap, nil)
 		},

@@ -43,7 +43,7 @@ func servedTree(m *clienttest.Merchant, t testing.TB) (tr *tree.Tree, s *vault.S
 		Connect: func(ctx context.Context) (_ tree.Vault, err error) {
 			last, err = vault.Open(ctx, m.Home, "shop", o)
 			mustServe(t, err)
-			_, err = last.Sync(ctx)
+			_, err = last.Replica.Sync(ctx)
 			mustServe(t, err)
 			return last.Serve(ctx, catalog.Filter{})
 		},
@@ -88,7 +88,7 @@ func TestServedBesideBackups(t *testing.T) {
 	if expect("latest"+dir+"/large", large[0]); s.Received() >= int64(len(large)) {
 		t.Errorf("one byte cost %d", s.Received())
 	}
-	x, err := index.Open(s.IndexConfig()) // it is free for backups
+	x, err := index.Open(s.Replica.IndexConfig()) // it is free for backups
 	mustServe(t, err)
 	x.Close()
 	for day := 1; day < 3; day++ {

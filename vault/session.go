@@ -21,8 +21,8 @@ import (
 // Session is one open vault: this machine's replica of the ledger, and the layers that work on it.
 // It is used by one goroutine at a time, except where a method says otherwise.
 type Session struct {
-	*replica.Replica
-	*status.Inspector
+	Replica   *replica.Replica
+	Inspector *status.Inspector
 
 	Content  *content.Fetcher
 	Catalog  *catalog.Catalog
@@ -56,7 +56,7 @@ func newSession(rep *replica.Replica) *Session {
 	s.Forget = forget.New(rep, s.Catalog, s.Requests)
 	s.Receipts = receipt.New(rep)
 	s.Inspector = status.New(rep, s.Catalog, s.Holders, s.Requests)
-	s.Holders.NeedsAll = func() bool { return s.Rule().NeedsAll(s.Charter().Coded()) }
+	s.Holders.NeedsAll = func() bool { return s.Inspector.Rule().NeedsAll(s.Replica.Charter().Coded()) }
 	return s
 }
 
@@ -72,12 +72,12 @@ func (s *Session) Hanging() []string { return s.Content.Hanging() }
 
 // Away returns for how long no node has answered a run that waits for the network, and 0
 // while it does not wait. It may be called at any time.
-func (s *Session) Away() time.Duration { return s.Line.Away() }
+func (s *Session) Away() time.Duration { return s.Replica.Line.Away() }
 
 // Received returns how many bytes have come from nodes. It may be called at any time.
 func (s *Session) Received() int64 {
-	if s.Copy != nil {
+	if s.Replica.Copy != nil {
 		return 0
 	}
-	return s.Host.Received()
+	return s.Replica.Host.Received()
 }

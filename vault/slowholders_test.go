@@ -77,8 +77,8 @@ func backupSlowly(m *clienttest.Merchant, tree string, takes time.Duration) back
 	if _, err := s.Begin(m.T.Context()); err != nil {
 		m.T.Fatal(err)
 	}
-	s.ShardClient.Close()
-	s.ShardClient = shardrpc.NewClient(slowToAsk{rpc.Over[p2p.Stream](s.Host), takes}, shardrpc.Limits{})
+	s.Replica.ShardClient.Close()
+	s.Replica.ShardClient = shardrpc.NewClient(slowToAsk{rpc.Over[p2p.Stream](s.Replica.Host), takes}, shardrpc.Limits{})
 	r, err := backuprun.Run(m.T.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test"})
 	if err != nil {
 		m.T.Fatal(err)

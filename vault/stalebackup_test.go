@@ -73,7 +73,7 @@ func rotateUntold(m *clienttest.Merchant, members []ledger.Member) {
 	if err := sessiontest.KeepUntold(m.T.(*testing.T), s, m.Kit.Entropy, charters.Change{Rotate: true}); err != nil {
 		m.T.Fatal(err)
 	}
-	killMembers(m, members[s.Charter().Quorum()-1:]...)
+	killMembers(m, members[s.Replica.Charter().Quorum()-1:]...)
 }
 
 // killMembers ends the nodes of members, and no other node of their operators. It returns their names.

@@ -52,7 +52,7 @@ func TestStaleRenewalDisclosesNoKey(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context()) // what would be proposed stays as a draft
 	cancel()
 	_, err = other.Charters.RenewReaders(ended, words)
-	if _, draft := os.Stat(other.DraftPath(s.Charter().Owner)); err == nil || !errors.Is(draft, os.ErrNotExist) {
+	if _, draft := os.Stat(other.Replica.DraftPath(s.Replica.Charter().Owner)); err == nil || !errors.Is(draft, os.ErrNotExist) {
 		t.Errorf("keys were offered by a lane that ends before their charter: %v", err)
 	}
 
@@ -64,22 +64,22 @@ func TestStaleRenewalDisclosesNoKey(t *testing.T) {
 	if _, err := s.Charters.RenewReaders(t.Context(), words); err != nil {
 		t.Fatal(err)
 	}
-	if g := s.History.Grants[p.Device.Public()]; g.Rights != ledger.Append {
+	if g := s.Replica.History.Grants[p.Device.Public()]; g.Rights != ledger.Append {
 		t.Errorf("the device has the rights %q again", g.Rights)
 	}
-	if laptop.Synced(); opensNewData(laptop, s.Charter()) {
+	if laptop.Synced(); opensNewData(laptop, s.Replica.Charter()) {
 		t.Error("a device that may only add has the new key")
 	}
 
-	raised := s.History.Grants[p.Device.Public()]
+	raised := s.Replica.History.Grants[p.Device.Public()]
 	raised.Rights = ledger.Read // as in a raise that the lowering has overtaken
 	_, err = s.Charters.EnrolSealed(ended, words, p.Grant, raised)
-	if _, draft := os.Stat(s.DraftPath(s.Charter().Owner)); err == nil || !errors.Is(draft, os.ErrNotExist) {
+	if _, draft := os.Stat(s.Replica.DraftPath(s.Replica.Charter().Owner)); err == nil || !errors.Is(draft, os.ErrNotExist) {
 		t.Errorf("keys were offered for a device that may only add: %v", err)
 	}
 
-	s.History.Revoked[p.Device.Public()] = true // as after a revocation that came first
-	if _, err := s.Charters.EnrolSealed(ended, words, p.Grant, s.History.Grants[p.Device.Public()]); !errors.Is(err, ledger.ErrRevoked) {
+	s.Replica.History.Revoked[p.Device.Public()] = true // as after a revocation that came first
+	if _, err := s.Charters.EnrolSealed(ended, words, p.Grant, s.Replica.History.Grants[p.Device.Public()]); !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("keys were offered for a revoked device: %v", err)
 	}
 }
@@ -98,7 +98,7 @@ func TestStaleRaiseDisclosesNoKey(t *testing.T) {
 	if _, err := s.Registry.RevokeDevice(t.Context(), words, "host"); err != nil {
 		t.Fatal(err)
 	}
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	s.Close()
 	kill := func(members ...ledger.Member) {
 		for _, member := range members {
@@ -133,7 +133,7 @@ func TestStaleRaiseDisclosesNoKey(t *testing.T) {
 		t.Fatalf("with one member: %v", err)
 	}
 	var sent replica.Draft
-	data, err := os.ReadFile(s.DraftPath(s.Charter().Owner))
+	data, err := os.ReadFile(s.Replica.DraftPath(s.Replica.Charter().Owner))
 	if err := errors.Join(err, wire.Decode(data, &sent)); err != nil {
 		t.Fatal(err)
 	}

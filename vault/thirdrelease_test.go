@@ -184,7 +184,7 @@ func (o old) wantHeldSnapshot(s *vault.Session) {
 	_, err = testnet.Compare(o.t.Context(), filepath.Join(o.dir, "source"), o.restore(s, snap))
 	o.must(err)
 	var ofSnapshot, ofCommits int64
-	for entry, kept := range s.History.Kept() {
+	for entry, kept := range s.Replica.History.Kept() {
 		if entry == snap.Link.CID {
 			ofSnapshot = kept.StrictUntil
 		} else {

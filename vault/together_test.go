@@ -53,7 +53,7 @@ func TestTogether(t *testing.T) {
 		return nil
 	})
 	s := owner.Open()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
@@ -86,7 +86,7 @@ func restoreInto(t *testing.T, m *clienttest.Merchant, ref, target string) error
 		return err
 	}
 	defer s.Close()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		return err
 	}
 	snap, err := s.Catalog.Resolve(t.Context(), ref, catalog.Filter{})

@@ -80,8 +80,8 @@ func TestRevokeNameOnAnOldView(t *testing.T) {
 	}
 	defer s.Close()
 	_, err = s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "host")
-	if !errors.Is(err, history.ErrManyDevices) || len(s.History.Revoked) > 0 {
-		t.Errorf("%d devices are revoked: %v", len(s.History.Revoked), err)
+	if !errors.Is(err, history.ErrManyDevices) || len(s.Replica.History.Revoked) > 0 {
+		t.Errorf("%d devices are revoked: %v", len(s.Replica.History.Revoked), err)
 	}
 }
 

@@ -44,19 +44,19 @@ func TestReleaseThatNewMembersLack(t *testing.T) {
 	}
 	s := m.Synced()
 	m.Forget(s, m.Owner(), gone...)
-	lane, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 3)
+	lane, err := segments.OfLane(t.Context(), s.Replica, s.Replica.Device(), 3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, seg := range lane.Segments {
 		for i, node := range seg.Nodes {
 			clienttest.Eventually(t, "the shard is in the trash", func() bool {
-				has, err := s.Holder(node).Has(t.Context(), []shardrpc.Ref{{Segment: seg.CID, Index: i}})
+				has, err := s.Replica.Holder(node).Has(t.Context(), []shardrpc.Ref{{Segment: seg.CID, Index: i}})
 				return err == nil && !has[0]
 			})
 		}
 	}
-	former := s.Charter()
+	former := s.Replica.Charter()
 	s.Close()
 
 	for _, name := range n.Names() {

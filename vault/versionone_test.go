@@ -78,7 +78,7 @@ func (o old) begin(h local.Home, name string) *vault.Session {
 		o.t.Fatal(err)
 	}
 	o.t.Cleanup(func() { s.Close() })
-	if _, err := s.Sync(o.t.Context()); err != nil {
+	if _, err := s.Replica.Sync(o.t.Context()); err != nil {
 		o.t.Fatal(err)
 	}
 	return s

@@ -53,7 +53,7 @@ func otherHomes() snapshot.Homes {
 // noteKeys returns those of the paths that no backup has left out before, and remembers them in the vault's cache.
 func noteKeys(s *vault.Session, paths []string) (fresh []string) {
 	const limit = 1 << 20
-	file := filepath.Join(s.History.Dir, "keys-left-out")
+	file := filepath.Join(s.Replica.History.Dir, "keys-left-out")
 	text, _ := local.ReadLimited(file, limit) // without it, they are named once more
 	known := strings.Split(string(text), "\x00")
 	for _, path := range paths {

@@ -63,7 +63,7 @@ func (req Request) warn(format string, args ...any) { req.emit(Warning{fmt.Sprin
 
 // Run makes a snapshot in a session whose Begin has been called. An error says that there is none.
 func Run(ctx context.Context, s *vault.Session, req Request) (Result, error) {
-	b := req.Selection(s.Home, s)
+	b := req.Selection(s.Replica.Home, s)
 	b.Archive.Stalled = func(path string) { req.emit(Stalled{path}) }
 	req.copyDatabases(s, &b.Archive)
 
@@ -95,8 +95,8 @@ func (req Request) Selection(h local.Home, s *vault.Session) backuprun.Backup {
 	b.Archive.Keys.Places = KeyPlaces(h)
 	b.Archive.Keys.Homes = otherHomes()
 	if s != nil {
-		b.Archive.Network = s.Charter().Network
-		kit := keptkit.NewMatcher(h, s.Profile)
+		b.Archive.Network = s.Replica.Charter().Network
+		kit := keptkit.NewMatcher(h, s.Replica.Profile)
 		b.Archive.Keys.Kit = kit
 		if b.Stream != nil && !b.Object {
 			b.Stream = kit.Guard(path.Base(b.Name), b.Stream)
@@ -106,7 +106,7 @@ func (req Request) Selection(h local.Home, s *vault.Session) backuprun.Backup {
 }
 
 func (req Request) copyDatabases(s *vault.Session, o *snapshot.ArchiveOptions) {
-	copies := &database.Folder{Path: filepath.Join(s.History.Dir, "databases"), KeepLocks: o.KeepLocks}
+	copies := &database.Folder{Path: filepath.Join(s.Replica.History.Dir, "databases"), KeepLocks: o.KeepLocks}
 	if err := copies.Clear(); err != nil { // Begin has made this the only backup
 		req.warn("copies of databases are left from an earlier backup: %v", err)
 	}
@@ -116,5 +116,5 @@ func (req Request) copyDatabases(s *vault.Session, o *snapshot.ArchiveOptions) {
 }
 
 func (req Request) dumps(s *vault.Session) *servers.Dumps {
-	return &servers.Dumps{Home: s.Home.Dir, Job: req.Job, Pending: req.Pending, Declined: req.WithoutDump, Now: s.Options.Now}
+	return &servers.Dumps{Home: s.Replica.Home.Dir, Job: req.Job, Pending: req.Pending, Declined: req.WithoutDump, Now: s.Replica.Options.Now}
 }

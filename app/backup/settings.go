@@ -19,7 +19,7 @@ func (req Request) carrySettings(s *vault.Session, b *backuprun.Backup) dumpGuar
 	if b.Object { // it is no backup of this machine
 		return dumpGuard{}
 	}
-	book := resume.Book{Home: s.Home, Vault: oldvault.NameInJobs(s.Home, s.Profile)}
+	book := resume.Book{Home: s.Replica.Home, Vault: oldvault.NameInJobs(s.Replica.Home, s.Replica.Profile)}
 	b.Settings, _, _ = book.Travelling() // doctor names what cannot be read
 	if b.Stream == nil {
 		return dumpGuard{}

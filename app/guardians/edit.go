@@ -50,7 +50,7 @@ type Result struct {
 // is charters.ErrWaits. The invited are told also while it waits, since another machine may complete it.
 // The session must have synced.
 func Change(ctx context.Context, m invite.Machine, s *vault.Session, words seal.Entropy, e Edit, c charters.Change) (Result, error) {
-	people, threshold, err := e.apply(m, s.Charter())
+	people, threshold, err := e.apply(m, s.Replica.Charter())
 	if err != nil {
 		return Result{}, err
 	}
@@ -65,7 +65,7 @@ func Change(ctx context.Context, m invite.Machine, s *vault.Session, words seal.
 	}
 	r := Result{Guardians: people}
 	if r.Changed, err = s.Charters.Change(ctx, words, c); err == nil || errors.Is(err, charters.ErrWaits) {
-		_, r.Untold = m.Appointed(ctx, s.Profile, people)
+		_, r.Untold = m.Appointed(ctx, s.Replica.Profile, people)
 	}
 	return r, err
 }

@@ -82,7 +82,7 @@ func Named(ch ledger.Charter, name string) bool { return position(ch, name) >= 0
 // HasReplaced reports whether a key serves, and came in by a change that took out a guardian of some name.
 func HasReplaced(s *vault.Session, key ident.PublicKey, old string) bool {
 	var after ledger.Charter
-	for _, c := range slices.Backward(s.Chain().Since(s.Vault())) {
+	for _, c := range slices.Backward(s.Replica.Chain().Since(s.Replica.Vault())) {
 		if _, serves := c.Guardian(key); serves {
 			after = c
 		} else if at := position(c, old); at >= 0 && len(after.Guardians) > 0 {
@@ -98,17 +98,17 @@ func HasReplaced(s *vault.Session, key ident.PublicKey, old string) bool {
 // InviteSuccessor returns the invitation of the person who is to take a guardian's place, and makes it unless it is
 // under way. A present guardian is invited anew until she has answered with a key that the vault has never had.
 func InviteSuccessor(ctx context.Context, m invite.Machine, s *vault.Session, name string) (invite.Invitation, error) {
-	at := position(s.Charter(), name)
+	at := position(s.Replica.Charter(), name)
 	if at >= 0 {
-		name = s.Charter().Guardians[at].Name
+		name = s.Replica.Charter().Guardians[at].Name
 	}
 	p, unverified := m.Guardian(name)
-	lost := unverified == nil && at >= 0 && slices.ContainsFunc(s.Chain().Since(s.Vault()), func(c ledger.Charter) bool {
+	lost := unverified == nil && at >= 0 && slices.ContainsFunc(s.Replica.Chain().Since(s.Replica.Vault()), func(c ledger.Charter) bool {
 		_, served := c.Guardian(p.Key)
 		return served
 	})
 	if unverified == nil && !lost {
 		return invite.Invitation{Progress: invite.Progress{State: invite.Verified}, Name: p.Name, Key: p.Key}, nil
 	}
-	return m.Invite(ctx, invite.Terms{Name: name, Vault: s.Name(), Again: lost})
+	return m.Invite(ctx, invite.Terms{Name: name, Vault: s.Replica.Name(), Again: lost})
 }

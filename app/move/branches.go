@@ -49,13 +49,13 @@ func ReadBranches(ctx context.Context, c *download.Copy, first ident.Signed) (Br
 // With calls a function with a session that reads one branch. It reads as the device of another session where it can,
 // so that carried snapshots continue its series. That session's members and files learn nothing of the branch.
 func (b Branches) With(ctx context.Context, index int, like *vault.Session, do func(*vault.Session) error) error {
-	scratch := filepath.Join(like.Home.CacheDir(b.copy.Vault), "branch")
+	scratch := filepath.Join(like.Replica.Home.CacheDir(b.copy.Vault), "branch")
 	defer linkguard.RemoveAll(scratch)
-	p, chain := like.Profile, b.Fork.All[index].Chain
+	p, chain := like.Replica.Profile, b.Fork.All[index].Chain
 	p.Transient = true
 	readers := []local.Profile{p}
 	if b.copy.Kit.Vault.Defined() { // the branch may have changed the vault's key, or revoked the device
-		stranger, err := profileFromKit(p.Name, b.copy.Kit, chain, like.Options)
+		stranger, err := profileFromKit(p.Name, b.copy.Kit, chain, like.Replica.Options)
 		if err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (b Branches) With(ctx context.Context, index int, like *vault.Session, do f
 		readers = []local.Profile{p, stranger}
 	}
 	h := local.Home{Dir: scratch, Cache: scratch}
-	o := like.Options
+	o := like.Replica.Options
 	o.Adds = false
 	for _, reader := range readers {
 		s, _, err := b.open(ctx, index, h, reader, o)
@@ -91,7 +91,7 @@ func (b Branches) open(ctx context.Context, index int, h local.Home, p local.Pro
 		unused.Damaged++
 	}
 	s := vault.Over(rep)
-	if s.CheckRead() != nil {
+	if s.Replica.CheckRead() != nil {
 		return nil, unused, errors.Join(ErrMayNotRead, s.Close())
 	}
 	return s, unused, nil
@@ -169,11 +169,11 @@ func (p *pass) carryBranches(ctx context.Context, to *vault.Session) error {
 		for _, e := range p.from.Fork.All[i].Own {
 			own[e.CID()] = !p.from.Fork.Has(e.CID())
 		}
-		for id := range p.from.Releases.Forgotten { // that branch may not have deleted it
+		for id := range p.from.Replica.Releases.Forgotten { // that branch may not have deleted it
 			own[id] = true
 		}
 		err := p.from.branches.With(ctx, i, p.from.Session, func(from *vault.Session) error {
-			isCutOff := func(e *branch.Entry) bool { return e.Height > from.History.Height(e.Lane) }
+			isCutOff := func(e *branch.Entry) bool { return e.Height > from.Replica.History.Height(e.Lane) }
 			if b := p.from.Fork.All[i]; slices.ContainsFunc(b.Own, isCutOff) {
 				p.lose(Item{datakind.Snapshots, fmt.Sprintf("of branch %.8s", b.Newest().CID().Hex()), errCutOff})
 			}
@@ -195,7 +195,7 @@ func (m *Move) doubtsOfForks(s *source) (doubts []string) {
 	if m.Copy != nil {
 		return nil
 	}
-	records, _ := destination.Open(m.Home, s.Profile).List() // status reports a record that cannot be read
+	records, _ := destination.Open(m.Home, s.Replica.Profile).List() // status reports a record that cannot be read
 	for _, r := range records {
 		if r.Fork.IsOpen() {
 			doubts = append(doubts, fmt.Sprintf("the off-site copy %.8s has backups that the vault lacks; holdfast offsite list says how to keep or reject them", r.ID))

@@ -63,12 +63,12 @@ func (m *Move) openNewest(ctx context.Context, s *source) (newest *bucketcopy.Ne
 	if err != nil {
 		return nil, err
 	}
-	b, err := ReadBranches(ctx, whole, s.Profile.Charter)
+	b, err := ReadBranches(ctx, whole, s.Replica.Profile.Charter)
 	if err != nil {
 		return nil, err
 	}
 	err = b.With(ctx, b.Fork.Chosen, s.Session, func(later *vault.Session) error {
-		st, err := later.Sync(ctx)
+		st, err := later.Replica.Sync(ctx)
 		if err == nil {
 			newest, err = bucketcopy.OpenNewest(ctx, later, st)
 		}

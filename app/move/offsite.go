@@ -107,7 +107,7 @@ func (m *Move) openCopyAs(ctx context.Context, b Branches, h local.Home, p local
 		return nil, err
 	}
 	s := &source{Session: session, scratch: h.Cache, branches: b}
-	if s.standing, err = s.Sync(ctx); err == nil {
+	if s.standing, err = s.Replica.Sync(ctx); err == nil {
 		err = m.survey(ctx, s)
 	}
 	if err == nil {
@@ -131,16 +131,16 @@ type Deleted struct{ Snapshots, States int }
 
 func (m *Move) deletedInCopy(s *source) (d Deleted) {
 	inCopy := map[ident.CID]bool{} // requests
-	for _, r := range s.Releases.Certs {
+	for _, r := range s.Replica.Releases.Certs {
 		freesNothingYet := len(r.Content.Segments) == 0 && s.Now.Sub(r.Certified) < destination.Promise
 		if freesNothingYet || slices.ContainsFunc(r.Content.Segments, m.Copy.Lists) {
 			inCopy[r.Content.Request] = true
 		}
 	}
-	for _, lane := range s.History.Lanes {
+	for _, lane := range s.Replica.History.Lanes {
 		for _, l := range lane {
 			switch {
-			case !slices.ContainsFunc(s.Releases.Forgotten[l.CID], func(request ident.CID) bool { return inCopy[request] }):
+			case !slices.ContainsFunc(s.Replica.Releases.Forgotten[l.CID], func(request ident.CID) bool { return inCopy[request] }):
 			case l.IsSnapshot():
 				d.Snapshots++
 			case l.IsBucketCommit():

@@ -21,9 +21,9 @@ func (m *Move) ownSeatsKnowAll(s *source) bool {
 			nodes = append(nodes, cert.Node)
 		}
 	}
-	charter := s.Session.Charter()
+	charter := s.Session.Replica.Charter()
 	others := len(charter.Members)
-	for _, answer := range s.Heard() {
+	for _, answer := range s.Replica.Heard() {
 		if answer.Err == nil && slices.Contains(nodes, answer.Member.Node) {
 			others--
 		}

@@ -33,7 +33,7 @@ type mark struct {
 
 func (s *source) mark() mark {
 	k := mark{undos: oldvault.WritesOf(s.Replica).Undos, taken: true}
-	for _, height := range s.History.Heights() {
+	for _, height := range s.Replica.History.Heights() {
 		k.entries += height
 	}
 	if s.buckets != nil {
@@ -213,12 +213,12 @@ func (p *pass) carryPlan(ctx context.Context, plan *carry.Copy, to *vault.Sessio
 func (p *pass) passTags(ctx context.Context, plan *carry.Copy, to *vault.Session) error {
 	stale, err := plan.StaleTags(ctx)
 	for _, s := range stale {
-		to.Warn("snapshot %.8s was retagged after it was carried (added %q, removed %q); "+
+		to.Replica.Warn("snapshot %.8s was retagged after it was carried (added %q, removed %q); "+
 			"after the switch: holdfast tag %.8s with --add or --remove",
 			s.Source, s.Added, s.Removed, s.Copy)
 	}
 	if err != nil {
-		to.Warn("the tags of earlier copies were not compared: %v", err)
+		to.Replica.Warn("the tags of earlier copies were not compared: %v", err)
 	}
 	return ctx.Err()
 }
@@ -323,7 +323,7 @@ func (p *pass) readBack(ctx context.Context) error {
 	}
 	defer s.Close()
 	defer p.Fetching(ctx, s.Received)()
-	st, err := s.Sync(ctx)
+	st, err := s.Replica.Sync(ctx)
 	if err != nil {
 		return err
 	}
@@ -331,7 +331,7 @@ func (p *pass) readBack(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.Height, p.result.ReadBack = s.History.Height(s.Device()), p.result.ReadBack+read
+	p.Height, p.result.ReadBack = s.Replica.History.Height(s.Replica.Device()), p.result.ReadBack+read
 	seeksStates := p.Stage == Moved && p.lacksState(past{states: p.from.held})
 	needsBuckets := p.carried || seeksStates
 	if err := p.save(); err != nil || !needsBuckets {

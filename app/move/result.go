@@ -57,10 +57,10 @@ func (m *Move) newResult(s *source) Result {
 	if m.last.taken {
 		r.Sent, r.ReadBack = m.Result.Sent, m.Result.ReadBack
 	}
-	r.Behind = Behind{Past: s.Catalog.HasBuckets(), Quorum: s.Voters().Accept(), Devices: m.otherDevices(s)}
-	for _, lane := range s.DeviceLanes() {
-		for _, l := range s.History.Lanes[lane] {
-			if l.IsSnapshot() && s.Releases.IsForgotten(l.CID) {
+	r.Behind = Behind{Past: s.Catalog.HasBuckets(), Quorum: s.Replica.Voters().Accept(), Devices: m.otherDevices(s)}
+	for _, lane := range s.Replica.DeviceLanes() {
+		for _, l := range s.Replica.History.Lanes[lane] {
+			if l.IsSnapshot() && s.Replica.Releases.IsForgotten(l.CID) {
 				r.Behind.Deleted++
 			}
 		}
@@ -72,7 +72,7 @@ func (m *Move) newResult(s *source) Result {
 // otherDevices lists the enrolled devices that the switch does not reach.
 func (m *Move) otherDevices(s *source) []Device {
 	all := []Device{}
-	for _, d := range s.History.Devices() {
+	for _, d := range s.Replica.History.Devices() {
 		if g := d.Grant; !d.Revoked && g.ValidAt(s.Now) == nil && !m.isOwn(g.Device) {
 			all = append(all, Device{g.Name, g.Rights, g.Device == s.writer, g.Device})
 		}

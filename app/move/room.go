@@ -64,9 +64,9 @@ func (r Room) ToOffer(data int64) int64 {
 }
 
 func roomOf(ctx context.Context, to *vault.Session) (Room, error) {
-	st, err := to.Status(ctx, 0)
+	st, err := to.Inspector.Status(ctx, 0)
 	c := st.Capacity
-	return Room{c.Known, c.Bytes, c.Used, c.LimitedBy, to.Charter().Coded(), st.Buckets}, err
+	return Room{c.Known, c.Bytes, c.Used, c.LimitedBy, to.Replica.Charter().Coded(), st.Buckets}, err
 }
 
 // NoRoomTodayError ends a move before its first backup, for which the new vault has no room.
@@ -91,7 +91,7 @@ func (m *Move) checkToday(ctx context.Context, from *source) error {
 		return ctx.Err()
 	}
 	defer to.Close()
-	if _, err := to.Sync(ctx); err != nil {
+	if _, err := to.Replica.Sync(ctx); err != nil {
 		return ctx.Err()
 	}
 	room, err := roomOf(ctx, to)
@@ -206,7 +206,7 @@ func (p *pass) fitToRoom(ctx context.Context, plan *carry.Copy, to *vault.Sessio
 		plan.Before = watchRoom(to, room, e)
 		return nil
 	}
-	p.short = p.shorten(plan, room, e, ledger.Time(to.Charter().Created))
+	p.short = p.shorten(plan, room, e, ledger.Time(to.Replica.Charter().Created))
 	if p.short == nil || p.short.isWithin(p.accepted) {
 		return nil
 	}
@@ -251,7 +251,7 @@ func (p *pass) shorten(plan *carry.Copy, room Room, e estimate, began time.Time)
 		short.States = slices.DeleteFunc(slices.Clone(p.from.States), func(h HeldState) bool { return h.Left })
 	}
 	var fitting []catalog.Snapshot
-	holds := p.from.History.Kept()
+	holds := p.from.Replica.History.Kept()
 	for _, snap := range slices.Backward(plan.Todo) {
 		id := snap.Link.CID
 		isCurrent := p.from.newest[id] || snap.Kind() == datakind.Objects || snap.When().After(began)
@@ -288,7 +288,7 @@ func (m *Move) surveySizes(ctx context.Context, s *source, all []catalog.Snapsho
 		err = z.readSets(ctx, s.Session)
 	}
 	if err != nil {
-		s.Warn("the move goes on, but may fill the nodes: %v", err)
+		s.Replica.Warn("the move goes on, but may fill the nodes: %v", err)
 		return ctx.Err()
 	}
 	s.sizes, s.counted = z, true

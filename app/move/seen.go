@@ -34,7 +34,7 @@ func (p *pass) noteSeen() error {
 
 // records returns the entries of the branches that are carried, and the releases that were undone.
 func (s *source) records() (all []ident.CID) {
-	for _, lane := range s.History.Lanes {
+	for _, lane := range s.Replica.History.Lanes {
 		for _, l := range lane {
 			all = append(all, l.CID)
 		}
@@ -44,7 +44,7 @@ func (s *source) records() (all []ident.CID) {
 			all = append(all, e.CID())
 		}
 	}
-	for id, r := range s.Releases.Certs {
+	for id, r := range s.Replica.Releases.Certs {
 		if r.TakenBack() {
 			all = append(all, id)
 		}

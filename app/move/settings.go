@@ -25,19 +25,19 @@ func (m *Move) noteSettings(ctx context.Context, from *source) error {
 	}
 	found, err := settings.Read(ctx, from.Catalog, time.Time{})
 	switch {
-	case err != nil && from.Rights().CanAppend():
-		from.Warn("a first backup with other paths may not notice a sudden loss: %v", err)
+	case err != nil && from.Replica.Rights().CanAppend():
+		from.Replica.Warn("a first backup with other paths may not notice a sudden loss: %v", err)
 		return ctx.Err()
 	case err != nil:
-	case from.Rights().CanAppend(): // the other machines go on with their own backups
+	case from.Replica.Rights().CanAppend(): // the other machines go on with their own backups
 		host, _ := os.Hostname() // without it the device decides alone
-		found = slices.DeleteFunc(found, func(one settings.Machine) bool { return one.Device != from.Device() && one.Host != host })
+		found = slices.DeleteFunc(found, func(one settings.Machine) bool { return one.Device != from.Replica.Device() && one.Host != host })
 	case len(found) > 0 && !m.noted: // setup may have gone on with them since
 		err = resume.Book{Home: m.Home, Vault: m.Name}.Remember(m.withOwnCopy(found))
 	}
 	if err == nil {
 		m.noted = true
-		err = handover.Save(m.Home.VaultDir(m.Target()), from.withParts(ctx, resume.LastBackups(found)), from.Options.Now())
+		err = handover.Save(m.Home.VaultDir(m.Target()), from.withParts(ctx, resume.LastBackups(found)), from.Replica.Options.Now())
 	}
 	if err != nil {
 		return fmt.Errorf("note the settings of the old vault's machines: %w", err)
@@ -54,7 +54,7 @@ func (s *source) withParts(ctx context.Context, all []handover.Backup) []handove
 		}
 		var err error
 		if all[i].Parts, err = s.partsOf(ctx, s.last[at]); err != nil && ctx.Err() == nil {
-			s.Warn("the first backup is compared only with the size of snapshot %.8s: %v", s.last[at].ID(), err)
+			s.Replica.Warn("the first backup is compared only with the size of snapshot %.8s: %v", s.last[at].ID(), err)
 		}
 	}
 	return all

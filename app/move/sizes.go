@@ -34,10 +34,10 @@ func sizesOf(ctx context.Context, s *vault.Session) (sizes, error) {
 	if err != nil {
 		return z, fmt.Errorf("count the room: %w", err)
 	}
-	for _, lane := range s.DeviceLanes() {
+	for _, lane := range s.Replica.DeviceLanes() {
 		z.bytes[lane] = map[int64]int64{}
-		for _, l := range s.History.Lanes[lane] {
-			introduced, _ := s.History.Introduced.Get(l) // Custody has read each entry that still has a segment
+		for _, l := range s.Replica.History.Lanes[lane] {
+			introduced, _ := s.Replica.History.Introduced.Get(l) // Custody has read each entry that still has a segment
 			for _, seg := range introduced {
 				if found, ok := stored.Find(seg.CID); ok {
 					z.note(l, seg.Number, found.Bytes())
@@ -57,11 +57,11 @@ func (z *sizes) note(l history.Link, number, bytes int64) {
 
 // readSets finds the segments of every snapshot that is not deleted.
 func (z sizes) readSets(ctx context.Context, s *vault.Session) error {
-	for _, lane := range s.DeviceLanes() {
-		live := slices.DeleteFunc(slices.Clone(s.History.Lanes[lane]), func(l history.Link) bool {
-			return l.Entry.Kind != ledger.KindSnapshot || l.IsBucketCommit() || s.Releases.IsForgotten(l.CID)
+	for _, lane := range s.Replica.DeviceLanes() {
+		live := slices.DeleteFunc(slices.Clone(s.Replica.History.Lanes[lane]), func(l history.Link) bool {
+			return l.Entry.Kind != ledger.KindSnapshot || l.IsBucketCommit() || s.Replica.Releases.IsForgotten(l.CID)
 		})
-		s.FetchBodies(ctx, live)
+		s.Replica.FetchBodies(ctx, live)
 		for set, err := range segments.ReferenceSets(ctx, s.Replica, live) {
 			if err != nil {
 				return fmt.Errorf("count the room: %w", err)

@@ -26,16 +26,16 @@ type Stoppage struct {
 
 // StoppageOf goes by the last Sync. It finds none in a store of one's own, whose disks have other cures.
 func StoppageOf(ctx context.Context, s *vault.Session) (_ Stoppage, stopped bool) {
-	st := Stoppage{Voters: s.Voters()}
-	if st.Accept() || len(s.Heard()) == 0 || situation.IsOneStore(s.Charter()) {
+	st := Stoppage{Voters: s.Replica.Voters()}
+	if st.Accept() || len(s.Replica.Heard()) == 0 || situation.IsOneStore(s.Replica.Charter()) {
 		return st, false
 	}
 	asked := false
-	for _, answer := range s.Heard() {
+	for _, answer := range s.Replica.Heard() {
 		if answer.Err != nil {
 			st.Silent = append(st.Silent, answer.Member.Name)
 		} else if !asked {
-			st.MustJoin, asked = netpass.IsNeeded(ctx, s.Home.Dir, s.Host, answer.Member.Node), true
+			st.MustJoin, asked = netpass.IsNeeded(ctx, s.Replica.Home.Dir, s.Replica.Host, answer.Member.Node), true
 		}
 	}
 	slices.Sort(st.Silent)

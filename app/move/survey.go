@@ -132,8 +132,8 @@ func (m *Move) openAs(ctx context.Context, name string) (_ *source, err error) {
 	if s.Session, err = vault.Open(ctx, m.Home, name, o); err != nil {
 		return nil, err
 	}
-	if s.standing, err = s.Sync(ctx); err == nil {
-		err = s.CheckRead()
+	if s.standing, err = s.Replica.Sync(ctx); err == nil {
+		err = s.Replica.CheckRead()
 	}
 	if err == nil {
 		err = m.survey(ctx, s)
@@ -146,15 +146,15 @@ func (m *Move) openAs(ctx context.Context, name string) (_ *source, err error) {
 }
 
 func (m *Move) survey(ctx context.Context, s *source) error {
-	s.Survey = Survey{Charter: s.Session.Charter(), LongPast: longpast.Of(s.Chain()), Now: s.Options.Now(), Addresses: answering(s.Session)}
-	s.released = s.Releases.Segments
+	s.Survey = Survey{Charter: s.Session.Replica.Charter(), LongPast: longpast.Of(s.Replica.Chain()), Now: s.Replica.Options.Now(), Addresses: answering(s.Session)}
+	s.released = s.Replica.Releases.Segments
 	if st := s.standing; len(st.Older) > 0 {
 		s.Doubts = append(s.Doubts, "the members show less than this machine has seen before")
 	} else if st.Freshness != ledger.FreshProven && !m.ownSeatsKnowAll(s) {
 		s.Doubts = append(s.Doubts, st.Shortfall()+", and the others may know newer data")
 	}
 	s.Doubts = append(s.Doubts, m.doubtsOfForks(s)...)
-	s.Stopped = m.Copy == nil && m.Stage == Copying && !s.Voters().Accept()
+	s.Stopped = m.Copy == nil && m.Stage == Copying && !s.Replica.Voters().Accept()
 	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return err
@@ -175,16 +175,16 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 
 // answering returns where this machine has reached the members.
 func answering(s *vault.Session) []string {
-	if addrs := s.AnsweringAddrs(); len(addrs) > 0 {
+	if addrs := s.Replica.AnsweringAddrs(); len(addrs) > 0 {
 		return addrs
 	}
-	return s.Profile.Bootstrap
+	return s.Replica.Profile.Bootstrap
 }
 
 // surveySnapshots returns the names in Leave and Skip that mean a snapshot.
 func (m *Move) surveySnapshots(s *source, all []catalog.Snapshot) (used map[string]bool) {
 	used, s.skip, s.notStrict = map[string]bool{}, map[ident.CID]bool{}, map[ident.CID]bool{}
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	for _, snap := range all {
 		id, until := snap.Link.CID, ledger.Time(kept[snap.Link.CID].StrictUntil)
 		s.skip[id] = names(m.Skip, snap, used)
@@ -217,7 +217,7 @@ func (s *source) count(snap catalog.Snapshot) {
 	} else if !snap.Info.Partial {
 		s.Survey.Snapshots++
 	}
-	if !s.History.Revoked[snap.Link.Entry.Lane] {
+	if !s.Replica.History.Revoked[snap.Link.Entry.Lane] {
 		return
 	}
 	i := slices.IndexFunc(s.Revoked, func(m Maker) bool { return m.Device == snap.Device })

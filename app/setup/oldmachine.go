@@ -18,8 +18,8 @@ import (
 // name, or whose last backup is of a folder with the name of one of the paths. If there is none, any with full rights
 // may be it. Only the owner knows, so none is revoked without her word.
 func OldMachines(ctx context.Context, v *vault.Session, name string, paths []string) []history.Device {
-	others := slices.DeleteFunc(v.History.Devices(), func(d history.Device) bool {
-		return d.Grant.Device == v.Device() || !d.Grant.Rights.CanAppend()
+	others := slices.DeleteFunc(v.Replica.History.Devices(), func(d history.Device) bool {
+		return d.Grant.Device == v.Replica.Device() || !d.Grant.Rights.CanAppend()
 	})
 	likely := slices.DeleteFunc(slices.Clone(others), func(d history.Device) bool {
 		return d.Grant.Name != local.ShortName(name) && !backedUp(ctx, v, d, paths)
@@ -31,7 +31,7 @@ func OldMachines(ctx context.Context, v *vault.Session, name string, paths []str
 }
 
 func backedUp(ctx context.Context, v *vault.Session, d history.Device, paths []string) bool {
-	for _, l := range slices.Backward(v.History.Lanes[d.Grant.Device]) {
+	for _, l := range slices.Backward(v.Replica.History.Lanes[d.Grant.Device]) {
 		if !l.MayBeBackup() {
 			continue
 		}
@@ -57,8 +57,8 @@ func FormerSelves(h local.Home) (former []network.Participant, known bool) {
 // Answering returns the vault's operators that have a node which has answered in this session. Of a member, only the
 // node with its vote counts.
 func Answering(v *vault.Session) (operators []ident.PublicKey) {
-	ch := v.Charter()
-	for _, n := range v.Host.Known() {
+	ch := v.Replica.Charter()
+	for _, n := range v.Replica.Host.Known() {
 		c := n.Certificate
 		m, isMember := ch.Member(c.Operator)
 		counts := !isMember || m.Node == c.Node

@@ -71,7 +71,7 @@ func (r unpackedRelease) startNetwork(cache string) {
 	s, err := vault.Open(r.Context(), home, "shop", local.Options{Now: r.now, Bootstrap: net.Bootstrap()})
 	r.Must(err)
 	defer s.Close()
-	_, err = s.Sync(r.Context())
+	_, err = s.Replica.Sync(r.Context())
 	r.Must(err)
 }
 

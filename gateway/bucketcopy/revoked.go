@@ -20,7 +20,7 @@ func laterRevocations(ctx context.Context, s *vault.Session, st poll.Standing) (
 		b, err = revocations.Read(ctx, view)
 	}
 	if err != nil { // that may be why an earlier state is copied
-		s.Options.Warn(fmt.Sprintf("keys that were removed or revoked since that time may work in the new vault, so repeat those commands; "+
+		s.Replica.Options.Warn(fmt.Sprintf("keys that were removed or revoked since that time may work in the new vault, so repeat those commands; "+
 			"the newest state cannot be read: %v", err))
 	}
 	return b.WithoutLifts()

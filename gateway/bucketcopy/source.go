@@ -41,8 +41,8 @@ type Source struct {
 // Open reads the newest state with its open logs or, unless at is zero, the state at that time. The session's last
 // Sync has given st, and needs no quorum. Nothing else may use the session while the Source is read.
 func Open(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time) (*Source, error) {
-	from := &Source{Reader: noTable{}, Vault: s.Vault(), Keys: s.Profile.Keys, Now: s.Options.Now()}
-	if err := s.CheckRead(); err != nil || !s.Catalog.HasBuckets() {
+	from := &Source{Reader: noTable{}, Vault: s.Replica.Vault(), Keys: s.Replica.Profile.Keys, Now: s.Replica.Options.Now()}
+	if err := s.Replica.CheckRead(); err != nil || !s.Catalog.HasBuckets() {
 		return from, err
 	}
 	open := func(ctx context.Context, l tablestore.Ledger, dir string) (snap *tablestore.Snapshot, err error) {

@@ -40,7 +40,7 @@ func (v *Vault) adding(ctx context.Context, f func(*vault.Session) error) error 
 		return err
 	}
 	defer s.Close() // it writes caches only
-	if s.Device() != v.Device() {
+	if s.Replica.Device() != v.Device() {
 		return fmt.Errorf("the profile %s is of another device now; start the gateway again", v.cfg.Name)
 	}
 	if _, err := s.Begin(ctx); err != nil {
@@ -62,7 +62,7 @@ func (v *Vault) Commit(ctx context.Context, d tablestore.Draft) (c tablestore.Co
 			return err
 		}
 		c = tablestore.Commit{Entry: l.CID, Lane: l.Entry.Lane, Height: l.Entry.Height, Time: l.Time}
-		s.Flush() // readers find its body in the cache
+		s.Replica.Flush() // readers find its body in the cache
 		if made, err := segments.Of(s.Replica, []history.Link{l}); err == nil {
 			v.Learn(made)
 		}

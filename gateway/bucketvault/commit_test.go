@@ -65,11 +65,11 @@ func TestCommitsAndBackupsShareALane(t *testing.T) {
 		t.Errorf("commits %v", st.Commits)
 	}
 	m.command(func(s *vault.Session) {
-		head, _ := s.History.Head(s.Device())
+		head, _ := s.Replica.History.Head(s.Replica.Device())
 		if set := must(segments.ReferenceSet(ctx, s.Replica, head, 0))(t); set.Count() != 3 {
 			t.Errorf("the set has %d segments, want two logs and a metadata segment", set.Count())
 		}
-		if size := len(must(s.Body(ctx, head))(t)); size > 12<<10 {
+		if size := len(must(s.Replica.Body(ctx, head))(t)); size > 12<<10 {
 			t.Errorf("the body has %d bytes", size)
 		}
 		over := commits.New(s.Replica, nil)
@@ -166,7 +166,7 @@ func TestVersionOneThenUpgradeAndRotation(t *testing.T) {
 		t.Errorf("join: %v", err)
 	}
 	m.command(func(s *vault.Session) {
-		grant := must(local.SignGrant(m.kit.Entropy, s.Charter(), s.Profile, "office", ledger.Gateway, m.now(), 0))(t)
+		grant := must(local.SignGrant(m.kit.Entropy, s.Replica.Charter(), s.Replica.Profile, "office", ledger.Gateway, m.now(), 0))(t)
 		if _, err := devices.Enrol(ctx, s.Replica, m.kit.Entropy.OwnerKey(), grant); !errors.Is(err, ledger.ErrKind) {
 			t.Errorf("the members say: %v", err)
 		}

@@ -43,7 +43,7 @@ func (v *Vault) Delete(ctx context.Context, d Deletion) (out Deleted, err error)
 		return out, err
 	}
 	defer s.Close() // it writes caches only
-	if _, err := s.Sync(ctx); err != nil {
+	if _, err := s.Replica.Sync(ctx); err != nil {
 		return out, err
 	}
 	run := deleting{s, bucketCommits(s), &out}
@@ -69,7 +69,7 @@ type deleting struct {
 
 func bucketCommits(s *vault.Session) map[ident.CID]history.Link {
 	all := map[ident.CID]history.Link{}
-	for _, links := range s.History.Lanes {
+	for _, links := range s.Replica.History.Lanes {
 		for _, l := range links {
 			if l.IsBucketCommit() {
 				all[l.CID] = l
@@ -81,7 +81,7 @@ func bucketCommits(s *vault.Session) map[ident.CID]history.Link {
 
 func (r deleting) released() (n int) {
 	for id := range r.commits {
-		if r.Releases.IsForgotten(id) {
+		if r.Replica.Releases.IsForgotten(id) {
 			n++
 		}
 	}
@@ -94,7 +94,7 @@ func (r deleting) ask(ctx context.Context, d Deletion) error {
 		return err
 	}
 	if !d.Release { // one target that is not due would block the whole request
-		due, _, err := r.Requests.ByExpiry(ctx, ids, r.Options.Now())
+		due, _, err := r.Requests.ByExpiry(ctx, ids, r.Replica.Options.Now())
 		if err != nil {
 			return err
 		}
@@ -110,22 +110,22 @@ func (r deleting) ask(ctx context.Context, d Deletion) error {
 
 // unasked leaves out what is deleted, what a request names that can still pass, and what a gateway may not ask for.
 func (r deleting) unasked(d Deletion) (ids []ident.CID, err error) {
-	passed, kept := map[ident.CID]bool{}, r.History.Kept()
+	passed, kept := map[ident.CID]bool{}, r.Replica.History.Kept()
 	for _, k := range r.out.Waiting {
-		held := func(id ident.CID) bool { return r.Options.Now().Before(kept[id].Against(k.Request.Kind)) }
+		held := func(id ident.CID) bool { return r.Replica.Options.Now().Before(kept[id].Against(k.Request.Kind)) }
 		if !slices.ContainsFunc(k.Request.Targets, held) {
 			for _, id := range k.Request.Targets {
 				passed[id] = true
 			}
 		}
 	}
-	ownOnly := !d.Release && d.Owner.IsZero() && r.Rights() == ledger.Gateway
+	ownOnly := !d.Release && d.Owner.IsZero() && r.Replica.Rights() == ledger.Gateway
 	for _, id := range d.Commits {
 		l, known := r.commits[id]
 		if !known {
 			return nil, fmt.Errorf("entry %.8s is no bucket commit of this vault", id.Hex())
 		}
-		if !passed[id] && !r.Releases.IsForgotten(id) && (!ownOnly || l.Entry.Lane == r.Device()) {
+		if !passed[id] && !r.Replica.Releases.IsForgotten(id) && (!ownOnly || l.Entry.Lane == r.Replica.Device()) {
 			ids, passed[id] = append(ids, id), true
 		}
 	}

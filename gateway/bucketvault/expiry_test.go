@@ -35,16 +35,16 @@ func (m *machine) membersSay(target ident.CID) (ledger.CaseState, error) {
 func (m *machine) membersSayTo(kind ledger.RequestKind, target ident.CID) (state ledger.CaseState, err error) {
 	m.t.Helper()
 	m.command(func(s *vault.Session) {
-		by := s.Profile.Device
+		by := s.Replica.Profile.Device
 		if kind == ledger.RequestRelease {
 			by = m.kit.Entropy.OwnerKey()
 		}
 		r := must(ledger.SignRequest(by, ledger.Request{
-			Vault: s.Vault(), Charter: s.Charter().CID(), Kind: kind, Targets: []ident.CID{target},
+			Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Kind: kind, Targets: []ident.CID{target},
 			By: by.Public(), Clock: ledger.Millis(m.now()), Nonce: [16]byte{1},
 		}))(m.t)
-		_, err = s.Council().Tell(m.t.Context(), func(ctx context.Context, member poll.Seat) error {
-			return member.Request(ctx, s.Vault(), r, ident.Signed{})
+		_, err = s.Replica.Council().Tell(m.t.Context(), func(ctx context.Context, member poll.Seat) error {
+			return member.Request(ctx, s.Replica.Vault(), r, ident.Signed{})
 		})
 		if err == nil {
 			state = must(s.Requests.Case(m.t.Context(), r.CID().Hex()))(m.t).State
@@ -83,8 +83,8 @@ func TestExpiryCountsFromTheSuccessor(t *testing.T) {
 	}
 	g.commit(live)
 	m.command(func(s *vault.Session) {
-		if s.Releases.Segments[live.id] || !s.Releases.Segments[dead.id] || s.AllDeleted() {
-			t.Errorf("released: the live log %v, the dead one %v", s.Releases.Segments[live.id], s.Releases.Segments[dead.id])
+		if s.Replica.Releases.Segments[live.id] || !s.Replica.Releases.Segments[dead.id] || s.Replica.AllDeleted() {
+			t.Errorf("released: the live log %v, the dead one %v", s.Replica.Releases.Segments[live.id], s.Replica.Releases.Segments[dead.id])
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestGatewayKeepsToItsLane(t *testing.T) {
 	check(t, g.Hold(ctx, own, m.now().Add(time.Hour), false))
 	m.command(func(s *vault.Session) {
 		hold := ledger.Entry{Kind: ledger.KindHold, Hold: ledger.Hold{Targets: []ident.CID{one}, Until: ledger.Millis(m.now().Add(time.Hour))}}
-		if _, err := s.Append(ctx, s.Profile.Device, hold, ledger.HoldBody()); !errors.Is(err, ledger.ErrForbidden) {
+		if _, err := s.Replica.Append(ctx, s.Replica.Profile.Device, hold, ledger.HoldBody()); !errors.Is(err, ledger.ErrForbidden) {
 			t.Errorf("a hold in another lane: %v", err)
 		}
 		if _, err := backuprun.Retag(ctx, s, []backuprun.Retagged{{Snapshot: catalog.Snapshot{Link: history.Link{CID: one}}}}, ""); !errors.Is(err, replica.ErrNoRight) {

@@ -28,12 +28,12 @@ func TestANewMachineFetchesOnlyTheCommitsThatItReads(t *testing.T) {
 	newest, _ := g.commit(needed)
 	m.home.Cache = t.TempDir()
 	m.command(func(s *vault.Session) {
-		l := commits.AsOf(s.Replica, must(s.Sync(ctx))(t))
+		l := commits.AsOf(s.Replica, must(s.Replica.Sync(ctx))(t))
 		defer l.Close()
 		must(l.Sync(ctx))(t)
 		must(l.Manifest(ctx, newest))(t)
 		reads(t, l, needed)
-		if s.History.IsRead(first) {
+		if s.Replica.History.IsRead(first) {
 			t.Error("a commit was fetched that the newest does not need")
 		}
 		reads(t, l, unneeded)
@@ -46,13 +46,13 @@ func TestSessionsThatRecurRememberTheMovesOfShards(t *testing.T) {
 	o.Serves, o.Recurs = true, true
 	open := func() *vault.Session { return must(vault.Open(t.Context(), m.home, "shop", o))(t) }
 	first, beside := open(), open()
-	member, read := first.Charter().Members[0].Node, index.Cursor{Next: 7}
-	check(t, first.Index.AddMoves(member, read, nil, nil))
+	member, read := first.Replica.Charter().Members[0].Node, index.Cursor{Next: 7}
+	check(t, first.Replica.Index.AddMoves(member, read, nil, nil))
 	check(t, beside.Close())
 	check(t, first.Close())
 	next := open()
 	defer next.Close()
-	if at := must(next.Index.Cursor(member))(t); at != read {
+	if at := must(next.Replica.Index.Cursor(member))(t); at != read {
 		t.Errorf("the next session asks for the moves from %v on", at)
 	}
 }
@@ -69,10 +69,10 @@ func TestALostBodyOfOneCommitStopsNoReadOfAnother(t *testing.T) {
 	}
 	m.home.Cache = t.TempDir()
 	m.command(func(s *vault.Session) {
-		l := commits.AsOf(s.Replica, must(s.Sync(ctx))(t))
+		l := commits.AsOf(s.Replica, must(s.Replica.Sync(ctx))(t))
 		defer l.Close()
 		must(l.Sync(ctx))(t)
-		for _, lane := range s.History.Lanes {
+		for _, lane := range s.Replica.History.Lanes {
 			if i := slices.IndexFunc(lane, func(link history.Link) bool { return link.CID == lost }); i >= 0 {
 				lane[i].Entry.Body = ident.SumDagCBOR([]byte("no member has this"))
 			}
@@ -102,10 +102,10 @@ func TestAReaderOfHoldsFetchesTheirBodiesBeforehand(t *testing.T) {
 	}
 	m.home.Cache = t.TempDir()
 	m.command(func(s *vault.Session) {
-		l := commits.AsOf(s.Replica, must(s.Sync(ctx))(t))
+		l := commits.AsOf(s.Replica, must(s.Replica.Sync(ctx))(t))
 		defer l.Close()
 		must(l.Sync(ctx))(t)
-		fetched := func() int { return len(must(os.ReadDir(filepath.Join(s.History.Dir, "bodies")))(t)) }
+		fetched := func() int { return len(must(os.ReadDir(filepath.Join(s.Replica.History.Dir, "bodies")))(t)) }
 		before := fetched()
 		l.ExpectHolds(ctx)
 		ahead := fetched() - before

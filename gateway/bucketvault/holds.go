@@ -20,8 +20,8 @@ func (v *Vault) Holds(ctx context.Context) (map[ident.CID]ledger.Kept, error) {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	kept := v.session.History.Kept()
-	maps.DeleteFunc(kept, func(id ident.CID, _ ledger.Kept) bool { return v.session.Releases.IsForgotten(id) })
+	kept := v.session.Replica.History.Kept()
+	maps.DeleteFunc(kept, func(id ident.CID, _ ledger.Kept) bool { return v.session.Replica.Releases.IsForgotten(id) })
 	return kept, nil
 }
 
@@ -31,7 +31,7 @@ func (v *Vault) HoldStates(ctx context.Context, own ident.CID, others []ident.CI
 	return v.adding(ctx, func(s *vault.Session) error {
 		holds, commits := []vault.Hold{{Snapshot: own, Until: until}}, bucketCommits(s)
 		for _, id := range others {
-			if s.Rights() == ledger.Full || commits[id].Entry.Lane == s.Device() {
+			if s.Replica.Rights() == ledger.Full || commits[id].Entry.Lane == s.Replica.Device() {
 				holds = append(holds, vault.Hold{Snapshot: id, Until: until})
 			}
 		}
@@ -47,14 +47,14 @@ func (v *Vault) HoldStates(ctx context.Context, own ident.CID, others []ident.CI
 func (v *Vault) LongPast() longpast.Rule {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return longpast.Of(v.session.Chain())
+	return longpast.Of(v.session.Replica.Chain())
 }
 
 // TermsOf returns the terms for deleting some commits: the strictest of all charters since the first of them.
 func (v *Vault) TermsOf(commits []tablestore.Commit) ledger.Terms {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	chain := v.session.Chain()
+	chain := v.session.Replica.Chain()
 	first := chain.Current()
 	for _, c := range commits {
 		if under := chain.Under(c.Lane, c.Height); under.Number < first.Number {

@@ -122,7 +122,7 @@ func (m *machine) command(f func(s *vault.Session)) {
 	m.t.Helper()
 	s := must(vault.Open(m.t.Context(), m.home, "shop", m.options()))(m.t)
 	defer s.Close()
-	must(s.Sync(m.t.Context()))(m.t)
+	must(s.Replica.Sync(m.t.Context()))(m.t)
 	f(s)
 }
 

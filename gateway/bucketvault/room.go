@@ -34,8 +34,8 @@ func (v *Vault) RoomierSeats(ctx context.Context, q tablestore.RoomQuery) []tabl
 // findNodes also looks for servers that were added a moment ago, if a seat is full.
 func (v *Vault) findNodes(ctx context.Context, q tablestore.RoomQuery) []p2p.Node {
 	v.mu.Lock()
-	host, search := v.session.Host, v.session.Holders.AllSought()
-	search.Enough, search.Anew = v.session.Charter().Quorum(), !q.Exchange
+	host, search := v.session.Replica.Host, v.session.Holders.AllSought()
+	search.Enough, search.Anew = v.session.Replica.Charter().Quorum(), !q.Exchange
 	v.mu.Unlock()
 	up, _ := host.NodesOf(ctx, search) // without nodes the seats stay
 	return up

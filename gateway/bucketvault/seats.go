@@ -12,7 +12,7 @@ import (
 func (v *Vault) Seats(ctx context.Context, before []tablestore.Seat) ([]tablestore.Seat, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	code := v.session.Charter().Coded()
+	code := v.session.Replica.Charter().Coded()
 	selector := v.session.Holders
 	selector.LearnWeights(ctx)
 	up, operators := selector.NodesUpPromptly(ctx), map[ident.PublicKey]ident.PublicKey{}

@@ -43,7 +43,7 @@ func (v *Vault) openTable(ctx context.Context, t tablestore.Config) (s *tablesto
 	if t.Log == nil {
 		t.Log = v.cfg.Options.Log
 	}
-	dir := filepath.Join(v.cfg.Home.CacheDir(v.session.Vault()), "buckets", v.Device().String())
+	dir := filepath.Join(v.cfg.Home.CacheDir(v.session.Replica.Vault()), "buckets", v.Device().String())
 	dirs := []string{t.Dir}
 	if v.cfg.Writes {
 		t.Device = v.device

@@ -62,7 +62,7 @@ func Open(ctx context.Context, c Config) (*Vault, error) {
 		v.leave()
 		return nil, err
 	}
-	v.cfg, v.session, v.device, v.Ledger = c, s, s.Profile.Device, commits.New(s.Replica, &v.mu)
+	v.cfg, v.session, v.device, v.Ledger = c, s, s.Replica.Profile.Device, commits.New(s.Replica, &v.mu)
 	if err := v.check(ctx); err != nil {
 		if lapse := failure.Lapse(s, err); lapse != nil {
 			err = lapse
@@ -77,7 +77,7 @@ func (v *Vault) check(ctx context.Context) error {
 	if _, err := v.Sync(ctx); err != nil {
 		return err
 	}
-	if !v.session.Charter().Upgraded() {
+	if !v.session.Replica.Charter().Upgraded() {
 		return fmt.Errorf("%w; upgrade it with: holdfast vault change --upgrade --phrase-file KIT", backuprun.ErrNoBuckets)
 	}
 	if v.cfg.Writes {
@@ -106,14 +106,14 @@ func (v *Vault) Device() ident.PublicKey { return v.device.Public() }
 func (v *Vault) Charter() ledger.Charter {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return v.session.Charter()
+	return v.session.Replica.Charter()
 }
 
 // Sync implements tablestore.Ledger. It first takes in what other commands have saved in the profile, such as a new grant.
 func (v *Vault) Sync(ctx context.Context) (tablestore.Standing, error) {
 	v.mu.Lock()
-	if p, err := v.cfg.Home.Load(v.cfg.Name); err == nil && p.Vault == v.session.Vault() && p.Device.Public() == v.Device() {
-		v.session.Profile = p
+	if p, err := v.cfg.Home.Load(v.cfg.Name); err == nil && p.Vault == v.session.Replica.Vault() && p.Device.Public() == v.Device() {
+		v.session.Replica.Profile = p
 	}
 	v.mu.Unlock()
 	st, err := v.Ledger.Sync(ctx)
@@ -127,5 +127,5 @@ func (v *Vault) Sync(ctx context.Context) (tablestore.Standing, error) {
 func (v *Vault) Lapse() *failure.LapseError {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return failure.Lapse(v.session, cmp.Or(v.session.CheckGrant(), v.refused))
+	return failure.Lapse(v.session, cmp.Or(v.session.Replica.CheckGrant(), v.refused))
 }

@@ -9,7 +9,7 @@ var _ tablestore.Zoned = (*Vault)(nil)
 
 // noteZones prefers certificates to the charter, which does not follow a seat to another disk. The lock is held.
 func (v *Vault) noteZones(up []p2p.Node) {
-	for _, m := range v.session.Charter().Members {
+	for _, m := range v.session.Replica.Charter().Members {
 		v.zones.LoadOrStore(m.Node, m.Zone)
 	}
 	for _, n := range up {

@@ -69,9 +69,9 @@ func inVault(s *vault.Session, l catalog.Loss) concern.Concern {
 	if l.Last.Link.CID.Defined() {
 		return c
 	}
-	handed, _ := handover.Load(s.Home.VaultDir(s.Name())) // the backup warns of a damaged record
+	handed, _ := handover.Load(s.Replica.Home.VaultDir(s.Replica.Name())) // the backup warns of a damaged record
 	isUncarried := slices.ContainsFunc(handed.Backups, func(b handover.Backup) bool { return b.Original == l.Before && len(b.Parts) > 0 })
-	if old, found := oldvault.Before(s.Home, s.Vault()); found && isUncarried {
+	if old, found := oldvault.Before(s.Replica.Home, s.Replica.Vault()); found && isUncarried {
 		c.Subject = strings.TrimSuffix(c.Subject, lastIsDeleted) + "; the last snapshot before that is in the old vault"
 		c.Next = fmt.Sprintf("find it with: holdfast snapshots --vault %s; after restoring it, or if this was intended: holdfast loss accept %.8s --only %s",
 			old, l.Newest.ID(), l.ID())

@@ -24,7 +24,7 @@ func Returns(ctx context.Context, s *vault.Session, book loss.Book) (all []news.
 		if kept {
 			text += fmt.Sprintf("; %s is kept until %s", state, typed.FormatTime(at.Add(loss.KeptAfterReturn)))
 		}
-		all = append(all, news.News{ID: string(LossUndone) + "/" + key, Kind: LossUndone, Time: at, Charter: s.Charter(), Text: text})
+		all = append(all, news.News{ID: string(LossUndone) + "/" + key, Kind: LossUndone, Time: at, Charter: s.Replica.Charter(), Text: text})
 	}
 	backups, err := s.Catalog.ReturnedLosses(ctx)
 	for _, l := range backups {

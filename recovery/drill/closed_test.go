@@ -22,7 +22,7 @@ func TestChosenSourceCannotBeOpened(t *testing.T) {
 	must(t, err)
 	_, err = v.Begin(t.Context())
 	must(t, err)
-	replicatest.Alter(v.Replica, func(ch *ledger.Charter) { ch.Recipient = v.Profile.Index.Recipient().String() })
+	replicatest.Alter(v.Replica, func(ch *ledger.Charter) { ch.Recipient = v.Replica.Profile.Index.Recipient().String() })
 	_, err = backuprun.Run(t.Context(), v, backuprun.Backup{Paths: []string{s.tree}, Program: "test"})
 	v.Close()
 	must(t, err)

@@ -80,7 +80,7 @@ func (s *shop) reported(t *testing.T) drillbook.Standing {
 	v, err := vault.Open(t.Context(), s.Home, "shop", local.Options{})
 	must(t, err)
 	defer v.Close()
-	_, err = v.Sync(t.Context())
+	_, err = v.Replica.Sync(t.Context())
 	must(t, err)
 	st, err := drillbook.Look(t.Context(), local.Home{Dir: t.TempDir()}, drillbook.MembersOf(v.Replica))
 	must(t, err)

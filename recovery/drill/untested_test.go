@@ -32,7 +32,7 @@ func (s *shop) session(t *testing.T, f func(*vault.Session) error) {
 
 func (s *shop) check(t *testing.T) (failed error) {
 	s.session(t, func(v *vault.Session) error {
-		_, err := v.Sync(t.Context())
+		_, err := v.Replica.Sync(t.Context())
 		_, failed = check.Run(t.Context(), v, check.Options{})
 		return err
 	})
@@ -66,7 +66,7 @@ func TestSnapshotsOfARevokedDevice(t *testing.T) {
 	till.session(t, func(v *vault.Session) error {
 		_, err := v.Begin(t.Context())
 		must(t, err)
-		replicatest.Alter(v.Replica, func(ch *ledger.Charter) { ch.Recipient = v.Profile.Index.Recipient().String() })
+		replicatest.Alter(v.Replica, func(ch *ledger.Charter) { ch.Recipient = v.Replica.Profile.Index.Recipient().String() })
 		_, err = backuprun.Run(t.Context(), v, backuprun.Backup{Paths: []string{s.tree}, Program: "test"})
 		return err
 	})

@@ -51,7 +51,7 @@ func (w *world) run(c command) int64 {
 	}
 	s := w.open(home)
 	c.run(w, s)
-	bytes := s.Host.Written() + s.Host.Received()
+	bytes := s.Replica.Host.Written() + s.Replica.Host.Received()
 	check(s.Close())
 	return bytes
 }
@@ -81,7 +81,7 @@ func (w *world) news(s *vault.Session) {
 
 func (w *world) forget(s *vault.Session) {
 	ctx := w.t.Context()
-	must(s.Sync(ctx))
+	must(s.Replica.Sync(ctx))
 	// The half step keeps the limit away from the snapshots' times.
 	choice := must(s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Within: time.Duration(w.expiry+1)*w.every + w.every/2}}))
 	must(s.Forget.AskedVersions(ctx, choice))
@@ -99,7 +99,7 @@ func (w *world) forget(s *vault.Session) {
 }
 
 func (w *world) snapshots(s *vault.Session) {
-	must(s.Sync(w.t.Context()))
+	must(s.Replica.Sync(w.t.Context()))
 	all := must(s.Catalog.Snapshots(w.t.Context(), catalog.Filter{}))
 	if len(all) < w.expiry || len(all) > w.expiry+2 || !all[0].Open {
 		w.t.Errorf("%d snapshots are listed where %d are kept", len(all), w.expiry)
@@ -109,8 +109,8 @@ func (w *world) snapshots(s *vault.Session) {
 
 func (w *world) status(s *vault.Session) {
 	ctx := w.t.Context()
-	must(s.Sync(ctx))
-	if st := must(s.Status(ctx, status.StatusSamples)); !st.Whole() || st.Report.Shards < int64(4*w.expiry) {
+	must(s.Replica.Sync(ctx))
+	if st := must(s.Inspector.Status(ctx, status.StatusSamples)); !st.Whole() || st.Report.Shards < int64(4*w.expiry) {
 		w.t.Errorf("status has found %d of %d shards", st.Report.Live, st.Report.Shards)
 	}
 	must(s.Catalog.Sources(ctx))
@@ -119,7 +119,7 @@ func (w *world) status(s *vault.Session) {
 
 func (w *world) recover(s *vault.Session) {
 	ctx, target := w.t.Context(), w.path("new machine/restored")
-	must(s.Sync(ctx))
+	must(s.Replica.Sync(ctx))
 	snap := must(s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{}))
 	view := must(s.Catalog.Read(ctx, snap, nil))
 	defer view.Close()

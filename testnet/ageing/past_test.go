@@ -63,7 +63,7 @@ type expiring struct {
 
 func newPast(w *world, s *vault.Session, first history.Link) *past {
 	p := &past{w: w, first: first.Entry, model: must(segments.SnapshotBody(w.t.Context(), s.Replica, first))}
-	v := &ledgertest.Vault{Charter: s.Charter()}
+	v := &ledgertest.Vault{Charter: s.Replica.Charter()}
 	for _, m := range v.Charter.Members {
 		for _, name := range w.net.Names() {
 			dir := w.net.NodeDir(name)
@@ -74,7 +74,7 @@ func newPast(w *world, s *vault.Session, first history.Link) *past {
 			}
 		}
 	}
-	p.lane = v.Lane(s.Profile.Device)
+	p.lane = v.Lane(s.Replica.Profile.Device)
 	p.lane.Height, p.lane.Head, p.lane.Count = 1, first.CID, int64(len(p.model.Segments))
 	return p
 }

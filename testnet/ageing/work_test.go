@@ -54,7 +54,7 @@ func TestWorkFollowsWhatIsKept(t *testing.T) {
 }
 
 func (w *world) check(s *vault.Session) {
-	must(s.Sync(w.t.Context()))
+	must(s.Replica.Sync(w.t.Context()))
 	h := must(vaultcheck.Run(w.t.Context(), s, vaultcheck.Options{ReadData: 1, Trees: true}))
 	if !h.Safe() || h.Missing > 0 || h.Snapshots < w.expiry {
 		w.t.Errorf("check: %+v", h)
@@ -63,7 +63,7 @@ func (w *world) check(s *vault.Session) {
 
 func (w *world) receipt(s *vault.Session) {
 	ctx := w.t.Context()
-	must(s.Sync(ctx))
+	must(s.Replica.Sync(ctx))
 	proof := must(s.Receipts.Issue(ctx, must(s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{})), false))
 	if shown := must(proof.Verify()); !shown.Whole || shown.Segments < 2 {
 		w.t.Errorf("the receipt covers %d segments, whole: %v", shown.Segments, shown.Whole)

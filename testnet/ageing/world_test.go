@@ -152,9 +152,9 @@ func (w *world) fillWindow() {
 	s := w.open(w.home)
 	defer s.Close()
 	// On a busy machine one Sync may not bring all releases.
-	for tries := 0; len(s.Releases.Forgotten) < w.age-w.expiry; tries++ {
+	for tries := 0; len(s.Replica.Releases.Forgotten) < w.age-w.expiry; tries++ {
 		if must(s.Begin(w.t.Context())); tries == 100 {
-			panic(fmt.Sprintf("the machine has learned of only %d deletions", len(s.Releases.Forgotten)))
+			panic(fmt.Sprintf("the machine has learned of only %d deletions", len(s.Replica.Releases.Forgotten)))
 		}
 	}
 	for ; w.step < w.age; w.setStep(w.step + 1) {

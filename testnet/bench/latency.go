@@ -106,7 +106,7 @@ func (r *round) ranges(ctx context.Context) error {
 		return err
 	}
 	defer s.Close()
-	if _, err := s.Sync(ctx); err != nil {
+	if _, err := s.Replica.Sync(ctx); err != nil {
 		return err
 	}
 	snap, err := s.Catalog.FindObject(ctx, r.stored.object)

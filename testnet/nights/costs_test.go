@@ -169,7 +169,7 @@ func TestReadersFetchLittle(t *testing.T) {
 		if h, err := vaultcheck.Run(t.Context(), session, vaultcheck.Options{Trees: true, ReadData: 1}); err != nil || !h.Safe() {
 			t.Fatalf("%+v, %v", h, err)
 		}
-		s.count.Fetched.Add(session.Host.Received())
+		s.count.Fetched.Add(session.Replica.Host.Received())
 	})
 	s.wantNoPlainText(s.Home.Cache)
 	fetches("a move", 2*stored, func(session *vault.Session) {
@@ -222,9 +222,9 @@ func (s *shop) move(from *vault.Session) (stored int64) {
 	s.must(err)
 	s.must(plan.Run(s.t.Context(), backuprun.Backup{}, func(catalog.Snapshot, backuprun.Result) {}))
 	s.count.Fetched.Add(plan.Fetched.Fetched.Load())
-	before := to.Host.Received()
-	_, err = carry.ReadBack(s.t.Context(), to, to.History.Lanes[to.Device()], 0)
-	readBack := to.Host.Received() - before
+	before := to.Replica.Host.Received()
+	_, err = carry.ReadBack(s.t.Context(), to, to.Replica.History.Lanes[to.Replica.Device()], 0)
+	readBack := to.Replica.Host.Received() - before
 	s.must(err, to.Close())
 	if got := next.wantAllExact(); len(got) != len(s.model) {
 		s.t.Errorf("%d of %d snapshots have arrived", len(got), len(s.model))

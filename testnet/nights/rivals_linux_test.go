@@ -78,7 +78,7 @@ func (o *ours) backUp(file string) int64 {
 	r, err := backuprun.Run(o.T.Context(), s, backuprun.Backup{Paths: []string{file}, SmallChunks: o.setting, Force: true})
 	check(o.T, err)
 	o.ids = append(o.ids, r.ID())
-	return s.Host.Written()
+	return s.Replica.Host.Written()
 }
 
 func (o *ours) restore(night int, file, target string) int64 {
@@ -90,7 +90,7 @@ func (o *ours) restore(night int, file, target string) int64 {
 	check(o.T, err)
 	_, err = s.Restore(o.T.Context(), snap, vault.Restore{Path: filepath.Dir(file), Target: target})
 	check(o.T, err)
-	return s.Host.Received()
+	return s.Replica.Host.Received()
 }
 
 // thin keeps the first night and the last.

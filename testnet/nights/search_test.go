@@ -139,7 +139,7 @@ func (s *story) hold() {
 	s.night()
 	session := s.ReadyToCarry()
 	defer session.Close()
-	lane := session.History.Lanes[session.Device()]
+	lane := session.Replica.History.Lanes[session.Replica.Device()]
 	newest := lane[len(lane)-1].CID
 	_, err := session.Hold(s.t.Context(), []vault.Hold{{Snapshot: newest, Until: s.Now().Add(1000 * day)}})
 	s.must(err)

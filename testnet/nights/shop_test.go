@@ -99,7 +99,7 @@ func (s *shop) backUp(ctx context.Context, m *clienttest.Merchant, b backuprun.B
 	for name, till := range s.tills {
 		s.model[r.ID()][name] = sha256.Sum256(till.Bytes())
 	}
-	return r.ID(), session.Host.Written(), nil
+	return r.ID(), session.Replica.Host.Written(), nil
 }
 
 // night trades as usual, and backs up.

@@ -103,7 +103,7 @@ func TestBackupsHoldTheStartOfEachMonth(t *testing.T) {
 	v.snapshot()
 	v.session(func(s *vault.Session) {
 		want := ledger.Kept{Until: turn.AddDate(7, 0, 1).UnixMilli()}
-		if kept := s.History.Kept(); len(kept) != 2 || kept[made[1].CID] != want || kept[made[2].CID] != want {
+		if kept := s.Replica.History.Kept(); len(kept) != 2 || kept[made[1].CID] != want || kept[made[2].CID] != want {
 			t.Errorf("the holds are %v, want two of %v", kept, want)
 		}
 	})
@@ -119,7 +119,7 @@ func TestTheLedgerShowsAnOverdueHold(t *testing.T) {
 			v.ahead.Add(int64(after))
 			survey := longpast.NewSurvey(s.Catalog)
 			v.ahead.Add(-int64(after))
-			late, err := survey.Overdue(t.Context(), longpast.Source{Lane: s.Device(), ID: lanes.BucketSource()})
+			late, err := survey.Overdue(t.Context(), longpast.Source{Lane: s.Replica.Device(), ID: lanes.BucketSource()})
 			must(t, err)
 			return late
 		}

@@ -22,7 +22,7 @@ func TestAbandonedEntryKeepsNoNewMemberOut(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	m := newMachineWith(t, 5, func(local.Kit) error { return nil })
-	all := m.begin(t).Charter().Members
+	all := m.begin(t).Replica.Charter().Members
 	newcomer := all[4]
 	var kit local.Kit
 	o := vault.CreateOptions{Name: "shop", Bootstrap: m.net.Bootstrap(), Rights: ledger.Full, Device: "x", Options: m.opts}
@@ -35,14 +35,14 @@ func TestAbandonedEntryKeepsNoNewMemberOut(t *testing.T) {
 	must(t, err)
 
 	s := m.begin(t)
-	first := s.Charter()
-	_, err = s.Member(newcomer).Key(ctx, s.Vault(), [16]byte{1})
+	first := s.Replica.Charter()
+	_, err = s.Replica.Member(newcomer).Key(ctx, s.Replica.Vault(), [16]byte{1})
 	must(t, err)
-	_, err = s.Member(newcomer).Accept(ctx, s.Profile.Charter)
+	_, err = s.Replica.Member(newcomer).Accept(ctx, s.Replica.Profile.Charter)
 	must(t, err)
-	must(t, s.CatchUp(ctx, newcomer, first.Owner, 0))
-	head, _ := s.History.Head(first.Owner)
-	owner := ledgertest.Lane{Vault: &ledgertest.Vault{Signed: s.Profile.Charter, Charter: first}, Key: kit.Entropy.OwnerKey(), Height: head.Entry.Height, Head: head.CID}
+	must(t, s.Replica.CatchUp(ctx, newcomer, first.Owner, 0))
+	head, _ := s.Replica.History.Head(first.Owner)
+	owner := ledgertest.Lane{Vault: &ledgertest.Vault{Signed: s.Replica.Profile.Charter, Charter: first}, Key: kit.Entropy.OwnerKey(), Height: head.Entry.Height, Head: head.CID}
 	abandoned := owner.Revoke(ledgertest.Key("device").Public())
 	var votes []ident.Signed
 	for _, x := range first.Members[:3] {
@@ -52,7 +52,7 @@ func TestAbandonedEntryKeepsNoNewMemberOut(t *testing.T) {
 	}
 	cert, err := ledger.NewCertificate(votes, first)
 	must(t, err)
-	must(t, s.Adopt(ctx, newcomer, ledger.Link{Entry: abandoned.Signed, Cert: cert, Body: abandoned.Body}))
+	must(t, s.Replica.Adopt(ctx, newcomer, ledger.Link{Entry: abandoned.Signed, Cert: cert, Body: abandoned.Body}))
 	s.Close()
 
 	m.joinAs(t, kit.Entropy, "second", ledger.Append)
@@ -64,7 +64,7 @@ func TestAbandonedEntryKeepsNoNewMemberOut(t *testing.T) {
 	_, err = s.Charters.Change(ctx, kit.Entropy, charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0].Operator: newcomer.Operator}})
 	must(t, err)
 	for limit := time.Now().Add(time.Minute); time.Now().Before(limit); time.Sleep(100 * time.Millisecond) {
-		if _, err = s.Member(newcomer).Heads(ctx, s.Vault(), [16]byte{}); err == nil { // it has mended its lane
+		if _, err = s.Replica.Member(newcomer).Heads(ctx, s.Replica.Vault(), [16]byte{}); err == nil { // it has mended its lane
 			break
 		}
 	}

@@ -26,7 +26,7 @@ import (
 // secondEntry is another entry for the same height: the draft of the first is lost.
 func (m interrupted) secondEntry(t *testing.T, s *vault.Session, text string) (ident.Signed, []byte) {
 	t.Helper()
-	if err := s.DropDraft(s.Device()); err != nil {
+	if err := s.Replica.DropDraft(s.Replica.Device()); err != nil {
 		t.Fatal(err)
 	}
 	return m.prepareEntry(t, s, text)
@@ -40,18 +40,18 @@ func TestSplitVotes(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	voteOf(t, s, s.Charter().Members[:2], one, body)
+	voteOf(t, s, s.Replica.Charter().Members[:2], one, body)
 	two, body := m.secondEntry(t, s, "two")
-	voteOf(t, s, s.Charter().Members[2:], two, body)
+	voteOf(t, s, s.Replica.Charter().Members[2:], two, body)
 	s.Close()
 	m.wantHead(t, two.CID())
 	s = m.begin(t)
-	if head, _ := s.History.Head(s.Device()); head.Entry.Height != 2 {
+	if head, _ := s.Replica.History.Head(s.Replica.Device()); head.Entry.Height != 2 {
 		t.Errorf("height %d", head.Entry.Height)
 	}
 	// That the device has signed two is known, proved, and told once.
 	got := status.Evidence(t.Context(), s.Replica)
-	if len(got) != 1 || got[0].Place.Lane != s.Device() || got[0].Place.Height != 1 || got[0].Device != "x" || got[0].Members != nil {
+	if len(got) != 1 || got[0].Place.Lane != s.Replica.Device() || got[0].Place.Height != 1 || got[0].Device != "x" || got[0].Members != nil {
 		t.Errorf("%+v", got)
 	}
 }
@@ -63,15 +63,15 @@ func TestSplitVotesAndNoDraft(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	voteOf(t, s, s.Charter().Members[:2], one, body)
+	voteOf(t, s, s.Replica.Charter().Members[:2], one, body)
 	two, body := m.secondEntry(t, s, "two")
-	voteOf(t, s, s.Charter().Members[2:], two, body)
-	if err := s.DropDraft(s.Device()); err != nil {
+	voteOf(t, s, s.Replica.Charter().Members[2:], two, body)
+	if err := s.Replica.DropDraft(s.Replica.Device()); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
 	s = m.begin(t)
-	head, _ := s.History.Head(s.Device())
+	head, _ := s.Replica.History.Head(s.Replica.Device())
 	if head.CID != one.CID() && head.CID != two.CID() {
 		t.Errorf("head %v", head.CID)
 	}
@@ -86,12 +86,12 @@ func TestHiddenCertificate(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Charter())
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Replica.Charter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	hiding := s.Charter().Members[0]
-	if _, err := s.Member(hiding).Certify(t.Context(), s.Vault(), cert); err != nil {
+	hiding := s.Replica.Charter().Members[0]
+	if _, err := s.Replica.Member(hiding).Certify(t.Context(), s.Replica.Vault(), cert); err != nil {
 		t.Fatal(err)
 	}
 	elsewhere := local.Home{Dir: m.home.Dir, Cache: t.TempDir()}
@@ -104,23 +104,23 @@ func TestHiddenCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	heads := filepath.Join(m.home.VaultDir("shop"), replica.RememberedName)
-	old := wire.MustEncode(map[string]any{"v": 1, "lanes": []any{map[string]any{"lane": s.Device(), "height": 1, "entry": one.CID()}}})
+	old := wire.MustEncode(map[string]any{"v": 1, "lanes": []any{map[string]any{"lane": s.Replica.Device(), "height": 1, "entry": one.CID()}}})
 	m.breakNode(t, hiding)
 	two, _ := m.secondEntry(t, s, "two")
 	s.Close()
 	s = m.begin(t)
-	if head, _ := s.History.Head(s.Device()); head.CID != two.CID() {
+	if head, _ := s.Replica.History.Head(s.Replica.Device()); head.CID != two.CID() {
 		t.Fatalf("head %v", head.CID)
 	}
 	m.heal(t, hiding)
 	s.Close()
-	if head, _ := reader.History.Head(reader.Device()); head.CID != one.CID() {
+	if head, _ := reader.Replica.History.Head(reader.Replica.Device()); head.CID != one.CID() {
 		t.Errorf("the reader has seen %v", head.CID)
 	}
-	if _, err := reader.Sync(t.Context()); err != nil {
+	if _, err := reader.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if head, _ := reader.History.Head(reader.Device()); head.CID != two.CID() {
+	if head, _ := reader.Replica.History.Head(reader.Replica.Device()); head.CID != two.CID() {
 		t.Errorf("the reader stays at %v", head.CID)
 	}
 	reader.Close()
@@ -132,7 +132,7 @@ func TestHiddenCertificate(t *testing.T) {
 	if reader, err = vault.Open(t.Context(), elsewhere, "shop", m.opts); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := reader.Sync(t.Context()); err != nil {
+	if _, err := reader.Replica.Sync(t.Context()); err != nil {
 		t.Error(err)
 	}
 	reader.Close()
@@ -151,24 +151,24 @@ func TestOvertaken(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Charter())
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Replica.Charter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Member(s.Charter().Members[0]).Certify(t.Context(), s.Vault(), cert); err != nil {
+	if _, err := s.Replica.Member(s.Replica.Charter().Members[0]).Certify(t.Context(), s.Replica.Vault(), cert); err != nil {
 		t.Fatal(err)
 	}
 	two, body := m.secondEntry(t, s, "two")
-	m.breakNode(t, s.Charter().Members[3])
-	_, err = s.Offer(t.Context(), s.Profile.Device, two, body)
+	m.breakNode(t, s.Replica.Charter().Members[3])
+	_, err = s.Replica.Offer(t.Context(), s.Replica.Profile.Device, two, body)
 	if !errors.Is(err, replica.ErrOvertaken) {
 		t.Fatalf("%v", err)
 	}
-	if head, _ := s.History.Head(s.Device()); head.CID != one.CID() {
+	if head, _ := s.Replica.History.Head(s.Replica.Device()); head.CID != one.CID() {
 		t.Errorf("head %v", head.CID)
 	}
 	s.Close()
-	m.heal(t, s.Charter().Members[3])
+	m.heal(t, s.Replica.Charter().Members[3])
 	m.wantHead(t, one.CID())
 }
 
@@ -184,13 +184,13 @@ func TestAcksAreLost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	link, err := s.WholeLink(t.Context(), r.Final.Link)
+	link, err := s.Replica.WholeLink(t.Context(), r.Final.Link)
 	if err != nil {
 		t.Fatal(err)
 	}
 	at := sessiontest.PlaceOf(s, r.Final.Link.Entry, 1)
-	sessiontest.Certify(t, s, s.Profile.Device, ledger.Proposal{Place: at, Entry: r.Final.Link.CID, Reports: promise(t, s, s.Profile.Device, at)}, link)
-	promise(t, s, s.Profile.Device, sessiontest.PlaceOf(s, r.Final.Link.Entry, 2))
+	sessiontest.Certify(t, s, s.Replica.Profile.Device, ledger.Proposal{Place: at, Entry: r.Final.Link.CID, Reports: promise(t, s, s.Replica.Profile.Device, at)}, link)
+	promise(t, s, s.Replica.Profile.Device, sessiontest.PlaceOf(s, r.Final.Link.Entry, 2))
 	s.Close()
 	s = m.begin(t)
 	defer s.Close()
@@ -212,7 +212,7 @@ func TestLockedAtTheLastAttempt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	promise(t, s, s.Profile.Device, sessiontest.PlaceOf(s, e, ledger.Millis(s.Options.Now())))
+	promise(t, s, s.Replica.Profile.Device, sessiontest.PlaceOf(s, e, ledger.Millis(s.Replica.Options.Now())))
 	s.Close()
 	m.wantHead(t, one.CID())
 }
@@ -221,12 +221,12 @@ func TestLockedAtTheLastAttempt(t *testing.T) {
 // nobody.
 func followFrom(t *testing.T, s *vault.Session, m ledger.Member) error {
 	t.Helper()
-	if err := s.Host.Start(t.Context()); err != nil {
+	if err := s.Replica.Host.Start(t.Context()); err != nil {
 		return err
 	}
-	claimed := ledger.Heads{Lanes: []ledger.LaneHead{{Lane: s.Charter().Owner, Height: 1}, {Lane: s.Device(), Height: 1}}}
+	claimed := ledger.Heads{Lanes: []ledger.LaneHead{{Lane: s.Replica.Charter().Owner, Height: 1}, {Lane: s.Replica.Device(), Height: 1}}}
 	answers := []poll.Answer[ledger.Heads]{{Member: m, Value: claimed}}
-	_, err := s.Pull(t.Context(), answers)
+	_, err := s.Replica.Pull(t.Context(), answers)
 	return errors.Join(err, answers[0].Err)
 }
 
@@ -247,13 +247,13 @@ func (m interrupted) heal(t *testing.T, member ledger.Member) {
 // heightAt is what a member says of this machine's lane.
 func (m interrupted) heightAt(t *testing.T, s *vault.Session, member ledger.Member) int64 {
 	t.Helper()
-	answers, _, err := s.AskHeads(t.Context())
+	answers, _, err := s.Replica.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, a := range answers {
 		if a.Member.Node == member.Node && a.Err == nil {
-			return a.Value.Lane(s.Device()).Height
+			return a.Value.Lane(s.Replica.Device()).Height
 		}
 	}
 	return -1
@@ -264,8 +264,8 @@ func promise(t *testing.T, s *vault.Session, key ident.PrivateKey, at ledger.Pla
 	t.Helper()
 	question, err := ledger.SignAttempt(key, ledger.Attempt{Place: at})
 	must(t, err)
-	for _, m := range s.Charter().Members {
-		report, err := s.Member(m).Report(t.Context(), s.Vault(), question)
+	for _, m := range s.Replica.Charter().Members {
+		report, err := s.Replica.Member(m).Report(t.Context(), s.Replica.Vault(), question)
 		must(t, err)
 		reports = append(reports, report)
 	}

@@ -109,7 +109,7 @@ func (s session) newCommit(ctx context.Context, b Backup) (c *commit, work conte
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := s.CheckRecipient(ctx); err != nil {
+	if err := s.Replica.CheckRecipient(ctx); err != nil {
 		return nil, nil, err
 	}
 	first, err := s.newRound(nodes)
@@ -127,8 +127,8 @@ func (s session) newCommit(ctx context.Context, b Backup) (c *commit, work conte
 	if work, err = c.startWriter(ctx, first, grown); err != nil {
 		return nil, nil, err
 	}
-	b.Archive.Home = s.Home.Dir
-	b.Archive.Network, b.Archive.Scratch = s.Charter().Network, cmp.Or(b.Archive.Scratch, s.History.Dir)
+	b.Archive.Home = s.Replica.Home.Dir
+	b.Archive.Network, b.Archive.Scratch = s.Charter().Network, cmp.Or(b.Archive.Scratch, s.Replica.History.Dir)
 	c.splitting = s.beginSplitting(c.subject)
 	splitter := c.splitting.splitter(c.dedup)
 	c.dedup.splitter = splitter
@@ -148,7 +148,7 @@ func (c *commit) findReusable(ctx context.Context, first *round) error {
 	if err := c.dedup.loadOwn(ctx); err != nil {
 		return err
 	}
-	c.session.FindForeign()
+	c.session.Replica.FindForeign()
 	if err := c.borrower.loadLent(ctx, c.subject.mayBorrow); err != nil {
 		return err
 	}
@@ -172,10 +172,10 @@ func (c *commit) startWriter(ctx context.Context, first *round, grown *growth) (
 	}
 	work, c.end = grown.outlive(ctx)
 	c.writer, err = object.NewWriter(work, object.WriterConfig{
-		Code: s.Charter().Coded(), Keys: s.Profile.Keys, Recipient: recipient, Index: s.Profile.Index.Recipient(),
+		Code: s.Charter().Coded(), Keys: s.Replica.Profile.Keys, Recipient: recipient, Index: s.Replica.Profile.Index.Recipient(),
 		Nonce: first.nonce, Placer: first.next.Placer, Holder: s.Holder, Known: c.dedup.known,
 		CheckReceipt: first.checkReceipt, Counters: c.subject.job.Count, Enough: s.Holders.MinShards(), Stored: grown.add,
-		Line: s.Line, Refusals: s.refusers(), Stragglers: s.Holders.StragglersOfCommit(), Builders: s.Builders(), Operator: s.claimedOperator,
+		Line: s.Replica.Line, Refusals: s.refusers(), Stragglers: s.Holders.StragglersOfCommit(), Builders: s.Replica.Builders(), Operator: s.claimedOperator,
 		Borrow: func(id seal.ChunkID) (index.Place, bool) { return c.borrower.borrow(work, id) },
 	})
 	if err != nil {
@@ -232,8 +232,8 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	final, err := c.session.AppendWhile(ctx, c.session.Profile.Device, p.entry, p.encoded, func(err error) bool {
-		return errors.Is(err, poll.ErrNoQuorum) && !poll.TurnedDown(err) && c.session.Line.WasAway(ctx)
+	final, err := c.session.Replica.AppendWhile(ctx, c.session.Replica.Profile.Device, p.entry, p.encoded, func(err error) bool {
+		return errors.Is(err, poll.ErrNoQuorum) && !poll.TurnedDown(err) && c.session.Replica.Line.WasAway(ctx)
 	})
 	if err != nil {
 		return Result{}, err
@@ -248,7 +248,7 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 		Silent:     c.session.silentMembers(),
 		Full:       c.entries.open.placer.Full(),
 	}
-	r.Refused = c.session.StandingOf(c.session.Heard()).Refused
+	r.Refused = c.session.Replica.StandingOf(c.session.Replica.Heard()).Refused
 	return r, c.entries.takeOwn(final.Link, p.body, p.done)
 }
 

@@ -29,20 +29,20 @@ func TestLockOfARefusedEntryBlocksNoChange(t *testing.T) {
 	must(t, s.Charters.BeginOwner(ctx, o.kit.Entropy))
 	p, err := s.Charters.Prepare(ctx, o.kit.Entropy, charters.Change{Renew: true})
 	must(t, err)
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	for _, m := range members[1:] {
-		_, err := s.Member(m).Freeze(ctx, s.Vault(), p.Signed)
+		_, err := s.Replica.Member(m).Freeze(ctx, s.Replica.Vault(), p.Signed)
 		must(t, err)
 	}
 	body, err := ledger.RevokeBody{Device: ledgertest.Key("device").Public()}.Encode()
 	must(t, err)
-	signed, err := s.Sign(key, ledger.Entry{Kind: ledger.KindRevoke}, body)
+	signed, err := s.Replica.Sign(key, ledger.Entry{Kind: ledger.KindRevoke}, body)
 	must(t, err)
 	e, err := ledger.VerifyEntry(signed)
 	must(t, err)
 	proposal, err := ledger.SignProposal(key, ledger.Proposal{Place: sessiontest.PlaceOf(s, e, 0), Entry: e.CID()})
 	must(t, err)
-	_, err = s.Member(members[0]).Propose(ctx, s.Vault(), proposal, signed, body)
+	_, err = s.Replica.Member(members[0]).Propose(ctx, s.Replica.Vault(), proposal, signed, body)
 	must(t, err)
 	s.Close()
 	o.renew(o.open())
@@ -65,7 +65,7 @@ func (r refusesVotes) Propose(context.Context, ident.CID, ident.Signed, ident.Si
 // when its receipts have run out.
 func spoilDraft(t *testing.T, s *vault.Session, signed ident.Signed) {
 	t.Helper()
-	must(t, s.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: []byte("another body")}))
+	must(t, s.Replica.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: []byte("another body")}))
 	s.Close()
 }
 
@@ -96,8 +96,8 @@ func TestLiarKeepsNoRefusedDraftAlive(t *testing.T) {
 			s := m.begin(t)
 			signed, _ := m.prepareEntry(t, s, "one")
 			spoilDraft(t, s, signed)
-			m.backupWith(t, s.Charter().Members[0], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
-				return refusesVotes{truth, refusal(ledger.Millis(s.Options.Now()))}
+			m.backupWith(t, s.Replica.Charter().Members[0], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+				return refusesVotes{truth, refusal(ledger.Millis(s.Replica.Options.Now()))}
 			})
 		})
 	}
@@ -111,7 +111,7 @@ func TestOldVotesKeepNoRefusedDraftAlive(t *testing.T) {
 	signed, body := m.prepareEntry(t, s, "one")
 	voteOfSome(t, s, 2, signed, body)
 	spoilDraft(t, s, signed)
-	m.backupWith(t, s.Charter().Members[3], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+	m.backupWith(t, s.Replica.Charter().Members[3], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
 		return refusesVotes{truth, ledgerrpc.ErrPaused}
 	})
 }
@@ -156,17 +156,17 @@ func TestReportedEntryThatIsWithheldBlocksNoLane(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Charter())
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Replica.Charter())
 	must(t, err)
 	m.secondEntry(t, s, "two")
 	s.Close()
 	s, err = vault.Open(t.Context(), m.home, "shop", m.opts)
 	must(t, err)
 	defer s.Close()
-	liar := s.Charter().Members[0]
+	liar := s.Replica.Charter().Members[0]
 	turn, asked := context.WithCancel(t.Context())
 	defer asked()
-	m.meetsAll(t, s, s.Charter().Members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+	m.meetsAll(t, s, s.Replica.Charter().Members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		if i == 0 {
 			return hidesEntry{truth, key, liar.Operator, cert, asked}
 		}
@@ -205,14 +205,14 @@ func TestLockAboveAGapBlocksNoChange(t *testing.T) {
 	o := newOwnerMachine(t, 4)
 	s, key := o.open(), o.kit.Entropy.OwnerKey()
 	defer s.Close()
-	body, err := ledger.RevokeBody{Device: s.Device()}.Encode()
+	body, err := ledger.RevokeBody{Device: s.Replica.Device()}.Encode()
 	must(t, err)
 	signed, err := ledger.SignEntry(key, ledger.Entry{
-		Vault: s.Vault(), Charter: s.Charter().CID(), Kind: ledger.KindRevoke,
-		Height: 1000, Prev: ident.SumDagCBOR(nil), Body: ident.SumDagCBOR(body), Clock: ledger.Millis(s.Options.Now()),
+		Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Kind: ledger.KindRevoke,
+		Height: 1000, Prev: ident.SumDagCBOR(nil), Body: ident.SumDagCBOR(body), Clock: ledger.Millis(s.Replica.Options.Now()),
 	})
 	must(t, err)
-	o.meets(t, s, s.Charter().Members[0], func(truth *ledgerrpc.Member, vote ident.PrivateKey) everythingOf {
+	o.meets(t, s, s.Replica.Charter().Members[0], func(truth *ledgerrpc.Member, vote ident.PrivateKey) everythingOf {
 		lie := func(h *ledger.Heads) {
 			for i := range h.Lanes {
 				if h.Lanes[i].Lane == key.Public() {

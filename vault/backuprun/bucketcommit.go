@@ -48,13 +48,13 @@ const metaPatience = 5 * time.Second
 
 // CheckBuckets returns why this device cannot write the vault's buckets, as of the last Sync.
 func CheckBuckets(s *vault.Session) error {
-	if !s.Charter().Upgraded() {
+	if !s.Replica.Charter().Upgraded() {
 		return ErrNoBuckets
 	}
-	if r := s.Rights(); !r.CanWriteBuckets() {
+	if r := s.Replica.Rights(); !r.CanWriteBuckets() {
 		return fmt.Errorf("%w: writing buckets needs the right gateway or full, and its grant says %q", replica.ErrNoRight, r)
 	}
-	return s.CheckGrant()
+	return s.Replica.CheckGrant()
 }
 
 // CommitBuckets makes a bucket commit final. Begin has to be called before. After an error that is none of its
@@ -85,7 +85,7 @@ func (s session) commitBucketsOnce(ctx context.Context, c BucketCommit) (history
 	if s.newestBucketCommit() != c.After {
 		return history.Link{}, ErrNotNewest
 	}
-	if err := s.CheckRecipient(ctx); err != nil {
+	if err := s.Replica.CheckRecipient(ctx); err != nil {
 		return history.Link{}, err
 	}
 	known, err := segments.OfBuckets(ctx, s.Replica)
@@ -106,19 +106,19 @@ func (s session) commitBucketsOnce(ctx context.Context, c BucketCommit) (history
 	if err != nil {
 		return history.Link{}, err
 	}
-	final, err := s.Append(ctx, s.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot, Source: history.BucketSource()}, encoded)
+	final, err := s.Replica.Append(ctx, s.Replica.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot, Source: history.BucketSource()}, encoded)
 	if err != nil {
 		return history.Link{}, err
 	}
 	s.noteSettings(final.Link.CID, c.Settings)
-	if segs, err := s.History.SegmentsOf(final.Link, body, first); err == nil { // else its body is read again
-		s.History.Introduce(final.Link.CID, segs)
+	if segs, err := s.Replica.History.SegmentsOf(final.Link, body, first); err == nil { // else its body is read again
+		s.Replica.History.Introduce(final.Link.CID, segs)
 	}
 	return final.Link, nil
 }
 
 func (s session) newestBucketCommit() ident.CID {
-	for _, l := range slices.Backward(s.History.Lanes[s.Device()]) {
+	for _, l := range slices.Backward(s.Replica.History.Lanes[s.Device()]) {
 		if l.IsBucketCommit() {
 			return l.CID
 		}
@@ -171,16 +171,16 @@ func (s session) placeBucketMeta(ctx context.Context, r *round, c BucketCommit, 
 		return done, nil, err
 	}
 	w, err := object.NewWriter(ctx, object.WriterConfig{
-		Code: s.Charter().Coded(), Keys: s.Profile.Keys, Recipient: recipient, Index: s.Profile.Index.Recipient(), Nonce: r.nonce,
+		Code: s.Charter().Coded(), Keys: s.Replica.Profile.Keys, Recipient: recipient, Index: s.Replica.Profile.Index.Recipient(), Nonce: r.nonce,
 		Placer: r.placer, Holder: s.Holder, CheckReceipt: r.checkReceipt, Enough: s.Holders.MinShards(), Patience: metaPatience,
-		Stragglers: s.Stragglers,
+		Stragglers: s.Replica.Stragglers,
 	})
 	if err != nil {
 		return done, nil, err
 	}
 	defer w.Abort()
-	head, _ := s.History.Head(s.Device())
-	now := snapshot.TimeOf(s.Options.Now())
+	head, _ := s.Replica.History.Head(s.Device())
+	now := snapshot.TimeOf(s.Replica.Options.Now())
 	snap := snapshot.Snapshot{
 		Vault: s.Vault(), Lane: s.Device(), Paths: [][]byte{}, Time: now, End: now, Parent: head.CID,
 		Refs: ident.SumDagCBOR(refs), Partial: c.Aside, Program: c.Program, Manifest: c.Manifest, Settings: c.Settings,

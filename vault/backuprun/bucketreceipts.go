@@ -105,7 +105,7 @@ func (r receiptRound) askReceipts(ctx context.Context, logs []closedLog, held ma
 	defer cancel()
 	nodes, enough := slices.SortedFunc(maps.Keys(heldIn(logs)), ident.PublicKey.Compare), false
 	signed = map[ident.PublicKey]signedBy{}
-	asking := r.session.Stragglers.Begin()
+	asking := r.session.Replica.Stragglers.Begin()
 	defer asking.End()
 	for i, s := range fan.Out(nodes, func(node ident.PublicKey) signedBy {
 		ctx, done := asking.Ask(ctx, node)
@@ -133,7 +133,7 @@ func (r receiptRound) askReceipts(ctx context.Context, logs []closedLog, held ma
 func (r receiptRound) askReceipt(ctx context.Context, node ident.PublicKey, shards []object.Held) (s signedBy) {
 	found := false
 	if s.nodeOf, found = r.nodes[node]; !found {
-		n, err := r.session.Host.Greet(ctx, node)
+		n, err := r.session.Replica.Host.Greet(ctx, node)
 		if err != nil {
 			return signedBy{err: err}
 		}
@@ -143,7 +143,7 @@ func (r receiptRound) askReceipt(ctx context.Context, node ident.PublicKey, shar
 	for i, h := range shards {
 		refs[i] = h.Ref
 	}
-	if s.err = ledger.CheckHolder(r.Charter(), s.cert, r.session.Options.Now()); s.err != nil {
+	if s.err = ledger.CheckHolder(r.Charter(), s.cert, r.session.Replica.Options.Now()); s.err != nil {
 		return s
 	}
 	if s.receipt, s.err = r.session.Holder(node).Receipt(ctx, r.nonce, refs); s.err == nil {

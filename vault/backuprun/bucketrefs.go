@@ -21,7 +21,7 @@ func (s session) bucketRefs(ctx context.Context, c BucketCommit, known segments.
 	if _, err := segments.Needed(ctx, s.Replica, own, 0); err != nil { // it reads the newest entry, which may be a backup
 		return nil, 0, err
 	}
-	first = s.History.Segments(own, s.History.Height(own))
+	first = s.Replica.History.Segments(own, s.Replica.History.Height(own))
 	needed, err := s.numbersOf(c, known)
 	if err != nil {
 		return nil, 0, err
@@ -50,13 +50,13 @@ func (s session) numbersOf(c BucketCommit, known segments.Numbered) (ledger.Numb
 		wanted[id] = true
 	}
 	for _, seg := range c.Closed {
-		if s.Releases.Segments[seg.CID] {
+		if s.Replica.Releases.Segments[seg.CID] {
 			wanted[seg.CID] = true
 		}
 	}
 	lanes := map[ident.PublicKey][]int64{}
 	for _, seg := range known.Segments {
-		if wanted[seg.CID] && !s.Releases.Segments[seg.CID] {
+		if wanted[seg.CID] && !s.Replica.Releases.Segments[seg.CID] {
 			lanes[seg.Lane] = append(lanes[seg.Lane], seg.Number)
 			delete(wanted, seg.CID)
 		}
@@ -74,8 +74,8 @@ func (s session) numbersOf(c BucketCommit, known segments.Numbered) (ledger.Numb
 
 // lastBucketSet returns the set of the lane's newest bucket commit that is not aside, or the zero value.
 func (s session) lastBucketSet(ctx context.Context) ledger.Set {
-	for _, l := range slices.Backward(s.History.Lanes[s.Device()]) {
-		if !l.IsBucketCommit() || s.Releases.IsForgotten(l.CID) {
+	for _, l := range slices.Backward(s.Replica.History.Lanes[s.Device()]) {
+		if !l.IsBucketCommit() || s.Replica.Releases.IsForgotten(l.CID) {
 			continue
 		}
 		if aside, err := segments.IsPartial(ctx, s.Replica, l); aside && err == nil {
@@ -83,7 +83,7 @@ func (s session) lastBucketSet(ctx context.Context) ledger.Set {
 		}
 		set, err := segments.ReferenceSet(ctx, s.Replica, l, 0)
 		if err != nil {
-			s.Options.Log.Debug("the reference set is written in full", "error", err)
+			s.Replica.Options.Log.Debug("the reference set is written in full", "error", err)
 		}
 		return set
 	}
@@ -93,10 +93,10 @@ func (s session) lastBucketSet(ctx context.Context) ledger.Set {
 // unreleasedIn returns the numbers of a lane's segments that are known and not on their way out.
 func (s session) unreleasedIn(lane ident.PublicKey) ledger.Spans {
 	var numbers []int64
-	for _, l := range s.History.Lanes[lane] {
-		segs, _ := s.History.Introduced.Get(l)
+	for _, l := range s.Replica.History.Lanes[lane] {
+		segs, _ := s.Replica.History.Introduced.Get(l)
 		for _, seg := range segs {
-			if !s.Index.IsReleased(seg.CID) {
+			if !s.Replica.Index.IsReleased(seg.CID) {
 				numbers = append(numbers, seg.Number)
 			}
 		}
@@ -128,8 +128,8 @@ func (s session) finalUpTo(ctx context.Context, lane ident.PublicKey, numbers le
 			return named.UpTo, nil
 		}
 	}
-	links := s.History.Lanes[lane]
-	i := slices.IndexFunc(links, func(l history.Link) bool { return s.History.Introduced.Entries[l.CID].End() >= numbers.End() })
+	links := s.Replica.History.Lanes[lane]
+	i := slices.IndexFunc(links, func(l history.Link) bool { return s.Replica.History.Introduced.Entries[l.CID].End() >= numbers.End() })
 	if i < 0 {
 		return ident.CID{}, fmt.Errorf("%w: lane %s has no segment %d", ledger.ErrRefs, lane.Short(), numbers.End()-1)
 	}

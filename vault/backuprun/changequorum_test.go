@@ -42,7 +42,7 @@ func changeWithTwoFailing(t *testing.T, m interrupted, kit local.Kit, gone *atom
 	s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
 	must(t, err)
 	defer s.Close()
-	m.meetsWith(t, s, s.Charter().Members[:2], func(_ int, truth *ledgerrpc.Member) everythingOf { return failing{truth, gone} })
+	m.meetsWith(t, s, s.Replica.Charter().Members[:2], func(_ int, truth *ledgerrpc.Member) everythingOf { return failing{truth, gone} })
 	_, err = s.Charters.Change(t.Context(), kit.Entropy, c)
 	return err
 }
@@ -51,9 +51,9 @@ func nextBackupOf(t *testing.T, m interrupted) status.Status {
 	s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
 	must(t, err)
 	defer s.Close()
-	_, err = s.Sync(t.Context())
+	_, err = s.Replica.Sync(t.Context())
 	must(t, err)
-	st, err := s.Status(t.Context(), 0)
+	st, err := s.Inspector.Status(t.Context(), 0)
 	must(t, err)
 	return st
 }

@@ -42,7 +42,7 @@ func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) 
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
@@ -78,7 +78,7 @@ func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) 
 	if err != nil || h.Snapshots != 1 || len(h.Closed) != len(closed) || len(h.Broken) != 0 || h.Safe() {
 		t.Errorf("check: %+v, %v", h, err)
 	}
-	if loss, err := s.WhatIf(t.Context(), nil); err != nil || loss.Snapshots != len(all) {
+	if loss, err := s.Inspector.WhatIf(t.Context(), nil); err != nil || loss.Snapshots != len(all) {
 		t.Errorf("what if: %+v, %v", loss, err)
 	}
 	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: retention.Policy{Last: 1}})
@@ -105,7 +105,7 @@ func TestClosedSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	thief := m.joinAs(t, entropy, "stolen", ledger.Append).begin(t)
-	replicatest.Alter(thief.Replica, func(ch *ledger.Charter) { ch.Recipient = thief.Profile.Index.Recipient().String() })
+	replicatest.Alter(thief.Replica, func(ch *ledger.Charter) { ch.Recipient = thief.Replica.Profile.Index.Recipient().String() })
 	bad := storeText(t, thief, Backup{Name: "a"}, 2)
 	thief.Close()
 	m.goesOn(t, good, map[string]error{bad.ID(): catalog.ErrIllSealed})
@@ -132,7 +132,7 @@ func TestClosedSnapshots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Profile.Identities = []seal.Identity{id}
+	s.Replica.Profile.Identities = []seal.Identity{id}
 	if _, err := Run(t.Context(), s, again); err != nil {
 		t.Error("backup of a device that cannot open its last one:", err)
 	}

@@ -36,11 +36,11 @@ func (s session) again(ctx context.Context, b Backup, err error) (bool, error) {
 		return false, err
 	}
 	s.Warn("some data that this backup reuses is being deleted; it is sent again")
-	if _, failed := s.Sync(ctx); failed != nil {
+	if _, failed := s.Replica.Sync(ctx); failed != nil {
 		return false, errors.Join(err, failed)
 	}
 	if !errors.Is(err, replica.ErrGivenUp) { // else the lane is free for another entry already
-		if failed := s.Resume(ctx); failed != nil {
+		if failed := s.Replica.Resume(ctx); failed != nil {
 			return false, failed
 		}
 	}
@@ -68,9 +68,9 @@ func (s session) noteClosing(ctx context.Context, err error) {
 	}
 	cases, failed := s.Requests.Cases(ctx)
 	if failed != nil {
-		s.Options.Log.Debug("cannot list other segments that are being released", "error", failed)
+		s.Replica.Options.Log.Debug("cannot list other segments that are being released", "error", failed)
 	}
-	s.AvoidFromNow(requests.ClosedWith(ctx, s.Council(), cases, named))
+	s.AvoidFromNow(requests.ClosedWith(ctx, s.Replica.Council(), cases, named))
 }
 
 // AvoidFromNow has nothing built on some segments, by this run or a later one.
@@ -92,7 +92,7 @@ func (s session) knownClosing() []byte {
 	return p[:len(p)-len(p)%ident.CIDSize]
 }
 
-func (s session) closingPath() string { return filepath.Join(s.History.Dir, closingName) }
+func (s session) closingPath() string { return filepath.Join(s.Replica.History.Dir, closingName) }
 
 // recallClosing builds nothing on what earlier runs were told.
 func (s session) recallClosing() {
@@ -120,11 +120,11 @@ func (s session) leavePassed(ctx context.Context) {
 			continue
 		}
 		var segments []ident.CID
-		if segments, err = requests.FreeBy(ctx, s.Council(), s.Charter().Faults()+1, k.Request.CID(), nil); err == nil {
+		if segments, err = requests.FreeBy(ctx, s.Replica.Council(), s.Charter().Faults()+1, k.Request.CID(), nil); err == nil {
 			s.Avoid(segments)
 		}
 	}
 	if err != nil {
-		s.Options.Log.Debug("cannot determine which segments may be released", "error", err)
+		s.Replica.Options.Log.Debug("cannot determine which segments may be released", "error", err)
 	}
 }

@@ -30,11 +30,11 @@ func askToRelease(t *testing.T, s *vault.Session, snap catalog.Snapshot, e seal.
 		t.Fatalf("%+v, %v", asked, err)
 	}
 	request = asked[0].Request
-	segments, err := requests.Free(t.Context(), s.Council(), request, nil)
+	segments, err := requests.Free(t.Context(), s.Replica.Council(), request, nil)
 	if err != nil || len(segments) == 0 {
 		t.Fatalf("%d segments are free: %v", len(segments), err)
 	}
-	release, err = ledger.Release{Vault: s.Vault(), Charter: s.Charter().CID(), Request: request, Segments: segments}.Encode()
+	release, err = ledger.Release{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Request: request, Segments: segments}.Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,8 +44,8 @@ func askToRelease(t *testing.T, s *vault.Session, snap catalog.Snapshot, e seal.
 // halfConsent has two of four members consent to a release, as a client does that dies then.
 func halfConsent(t *testing.T, s *vault.Session, release []byte) {
 	t.Helper()
-	for _, member := range s.Charter().Members[:2] {
-		if _, err := s.Member(member).Consent(t.Context(), s.Vault(), release); err != nil {
+	for _, member := range s.Replica.Charter().Members[:2] {
+		if _, err := s.Replica.Member(member).Consent(t.Context(), s.Replica.Vault(), release); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -75,7 +75,7 @@ func TestHalfConsentedRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, release := askToRelease(t, s, snap, entropy)
-	voteOf(t, s, s.Charter().Members[2:], signed, body)
+	voteOf(t, s, s.Replica.Charter().Members[2:], signed, body)
 	halfConsent(t, s, release)
 	s.Close()
 	s = m.begin(t)
@@ -174,12 +174,12 @@ func releaseAndUndo(t *testing.T, s *vault.Session, request ident.CID, entropy s
 	if err == nil {
 		_, err = s.Requests.CarryOut(t.Context(), k)
 	}
-	if err != nil || len(s.Releases.Segments) == 0 {
-		t.Fatalf("%d segments are released: %v", len(s.Releases.Segments), err)
+	if err != nil || len(s.Replica.Releases.Segments) == 0 {
+		t.Fatalf("%d segments are released: %v", len(s.Replica.Releases.Segments), err)
 	}
 	var refs []shardrpc.Ref
-	for segment := range s.Releases.Segments {
-		for row := range s.Charter().Members {
+	for segment := range s.Replica.Releases.Segments {
+		for row := range s.Replica.Charter().Members {
 			refs = append(refs, shardrpc.Ref{Segment: segment, Index: row})
 		}
 	}
@@ -200,8 +200,8 @@ func awaitShards(t *testing.T, s *vault.Session, refs []shardrpc.Ref, want int) 
 	defer tick.Stop()
 	for limit := time.Now().Add(time.Minute); ; <-tick.C {
 		held := 0
-		for _, m := range s.Charter().Members {
-			has, err := s.Holder(m.Node).Has(t.Context(), refs)
+		for _, m := range s.Replica.Charter().Members {
+			has, err := s.Replica.Holder(m.Node).Has(t.Context(), refs)
 			if err != nil {
 				t.Fatal(err)
 			}

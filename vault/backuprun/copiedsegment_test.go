@@ -32,7 +32,7 @@ func lockCopy(t *testing.T, thief *vault.Session, body []byte) {
 	seg := b.Segments[0]
 	d, err := erasure.ParseDescriptor(seg.Descriptor)
 	must(t, err)
-	holder := func(i int) shardrpc.Holder { return thief.Holder(holderOf(t, b, i)) }
+	holder := func(i int) shardrpc.Holder { return thief.Replica.Holder(holderOf(t, b, i)) }
 	copied := object.CommitSegment{CID: d.CID(), Descriptor: seg.Descriptor}
 	receipts := map[ident.PublicKey]ident.Signed{}
 	for i, shard := range d.Shards {
@@ -45,13 +45,13 @@ func lockCopy(t *testing.T, thief *vault.Session, body []byte) {
 		must(t, err)
 		copied.Nodes = append(copied.Nodes, node)
 	}
-	refs, err := ledger.Set{Lane: thief.Device()}.With(thief.Device(), ident.CID{}, ledger.NewSpans(0)).Full().Encode()
+	refs, err := ledger.Set{Lane: thief.Replica.Device()}.With(thief.Replica.Device(), ident.CID{}, ledger.NewSpans(0)).Full().Encode()
 	must(t, err)
 	own, err := r.body(object.Commit{Segments: []object.CommitSegment{copied}, Receipts: receipts}, b.Sealed, refs)
 	must(t, err)
 	encoded, err := own.Encode()
 	must(t, err)
-	signed, err := thief.Sign(thief.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot, Source: [16]byte{1}}, encoded)
+	signed, err := thief.Replica.Sign(thief.Replica.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot, Source: [16]byte{1}}, encoded)
 	must(t, err)
 	voteOfSome(t, thief, 2, signed, encoded)
 }
@@ -73,11 +73,11 @@ func TestCopierOfASegmentIsNamed(t *testing.T) {
 	s := o.begin(t)
 	signed, body := o.prepareEntry(t, s, "one")
 	lockCopy(t, thief, body)
-	_, err := s.Offer(t.Context(), s.Profile.Device, signed, body)
+	_, err := s.Replica.Offer(t.Context(), s.Replica.Profile.Device, signed, body)
 	if !errors.Is(err, replica.ErrGivenUp) || !errors.Is(err, ledger.ErrIntroduced) {
 		t.Fatalf("the backup is not refused for its segment: %v", err)
 	}
-	if !strings.Contains(err.Error(), "device "+thief.Device().String()) {
-		t.Errorf("the refusal does not name the device %s: %v", thief.Device(), err)
+	if !strings.Contains(err.Error(), "device "+thief.Replica.Device().String()) {
+		t.Errorf("the refusal does not name the device %s: %v", thief.Replica.Device(), err)
 	}
 }

@@ -22,7 +22,7 @@ func TestDamagedIndexThatStays(t *testing.T) {
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
-	path := filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db")
+	path := filepath.Join(m.home.Cache, s.Replica.Vault().Hex(), "index.db")
 	if err := unix.Mount(path, path, "", unix.MS_BIND, ""); err != nil {
 		t.Skip("mount:", err)
 	}

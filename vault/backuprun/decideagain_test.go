@@ -67,15 +67,15 @@ func (o *ownerMachine) leaveUndecided(kind ledger.Kind) {
 		o.check(err)
 	}
 	o.check(err)
-	signed, err := s.Sign(key, ledger.Entry{Kind: kind}, body)
+	signed, err := s.Replica.Sign(key, ledger.Entry{Kind: kind}, body)
 	o.check(err)
 	e, err := ledger.VerifyEntry(signed)
 	o.check(err)
 	link := ledger.Link{V: 1, Entry: signed, Body: body}
 	link.Cert = sessiontest.Certificate(o.t, s, key, ledger.Proposal{Place: sessiontest.PlaceOf(s, e, 0), Entry: e.CID()}, link)
 	promise(o.t, s, key, sessiontest.PlaceOf(s, e, 1))
-	for _, m := range s.Charter().Members {
-		o.check(s.Adopt(ctx, m, link))
+	for _, m := range s.Replica.Charter().Members {
+		o.check(s.Replica.Adopt(ctx, m, link))
 	}
 }
 
@@ -98,7 +98,7 @@ func (o *ownerMachine) renew(s *vault.Session) charters.Changed {
 		out, err = s.Charters.Change(o.t.Context(), o.kit.Entropy, charters.Change{Renew: true})
 	}
 	o.check(err)
-	if v := s.Voters(); !out.Done || v.Able != v.Members {
+	if v := s.Replica.Voters(); !out.Done || v.Able != v.Members {
 		o.t.Errorf("done: %v; %+v", out.Done, v)
 	}
 	return out
@@ -140,9 +140,9 @@ func TestRescueDespiteARefusedFreeze(t *testing.T) {
 	o := newOwnerMachine(t, 8)
 	o.loseVotes(3)
 	s := o.open()
-	_, err := s.Sync(t.Context())
+	_, err := s.Replica.Sync(t.Context())
 	o.check(err)
-	for _, a := range s.Heard() {
+	for _, a := range s.Replica.Heard() {
 		if a.Err == nil {
 			o.meets(t, s, a.Member, func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return unfreezing{truth} })
 			break
@@ -163,12 +163,12 @@ func TestFreezeOfARescueSyncsWithAllMembers(t *testing.T) {
 	o.check(s.Charters.BeginOwner(t.Context(), o.kit.Entropy))
 	p, err := s.Charters.Prepare(t.Context(), o.kit.Entropy, charters.Change{Renew: true})
 	o.check(err)
-	whole := s.Charter()
-	s.VoteAs(whole.Electorate(ledger.Entry{Kind: ledger.KindRescue, Lost: []ident.PublicKey{whole.Members[0].Operator, whole.Members[1].Operator}}))
-	s.History.Cut(whole.Owner, 0)
+	whole := s.Replica.Charter()
+	s.Replica.VoteAs(whole.Electorate(ledger.Entry{Kind: ledger.KindRescue, Lost: []ident.PublicKey{whole.Members[0].Operator, whole.Members[1].Operator}}))
+	s.Replica.History.Cut(whole.Owner, 0)
 	freezes, err := s.Charters.Freeze(t.Context(), p.Signed)
-	if err != nil || len(freezes) != 2 || len(s.Heard()) != 4 {
-		t.Errorf("%d freezes, %d members were asked for their heads: %v", len(freezes), len(s.Heard()), err)
+	if err != nil || len(freezes) != 2 || len(s.Replica.Heard()) != 4 {
+		t.Errorf("%d freezes, %d members were asked for their heads: %v", len(freezes), len(s.Replica.Heard()), err)
 	}
 }
 
@@ -198,11 +198,11 @@ func TestRescueThatASyncCompletes(t *testing.T) {
 	o := newOwnerMachine(t, 4)
 	o.loseVotes(2)
 	s := o.open()
-	_, err := s.Sync(t.Context())
+	_, err := s.Replica.Sync(t.Context())
 	o.check(err)
-	kept := slices.IndexFunc(s.Heard(), func(a poll.Answer[ledger.Heads]) bool { return a.Err == nil })
+	kept := slices.IndexFunc(s.Replica.Heard(), func(a poll.Answer[ledger.Heads]) bool { return a.Err == nil })
 	late := &lateAcker{}
-	o.meets(t, s, s.Heard()[kept].Member, func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+	o.meets(t, s, s.Replica.Heard()[kept].Member, func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
 		late.Member = truth
 		return late
 	})

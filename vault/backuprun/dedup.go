@@ -143,7 +143,7 @@ func (d *dedup) findStored(placer *holders.Placer, doubted unconfirmed, carry *C
 // ReusableEntries returns the entries of this device's lane that stand under charters.Reusable.
 func ReusableEntries(opened *vault.Session) map[ident.CID]bool {
 	s := sessionOf(opened)
-	return s.reusableAmong(s.History.Lanes[s.Device()])
+	return s.reusableAmong(s.Replica.History.Lanes[s.Device()])
 }
 
 func (s session) reusableAmong(links []history.Link) map[ident.CID]bool {

@@ -28,25 +28,25 @@ func TestEachLaneKeepsItsDraft(t *testing.T) {
 	}
 	wantHead := func(s *vault.Session, lane ident.PublicKey, signed ident.Signed) {
 		t.Helper()
-		if head, _ := s.History.Head(lane); head.CID != signed.CID() {
+		if head, _ := s.Replica.History.Head(lane); head.CID != signed.CID() {
 			t.Errorf("the draft of lane %s was not offered again", lane.Short())
 		}
 	}
 	s := o.begin(t)
 	snapshot, _ := o.prepareEntry(t, s, "one")
-	_, err := s.Append(ctx, key, revoke, revocation("first"))
+	_, err := s.Replica.Append(ctx, key, revoke, revocation("first"))
 	must(t, err)
-	owners, err := s.Sign(key, revoke, revocation("second"))
+	owners, err := s.Replica.Sign(key, revoke, revocation("second"))
 	must(t, err)
-	s.Flush()
-	if _, err := os.Stat(s.DraftPath(s.Device())); err != nil {
+	s.Replica.Flush()
+	if _, err := os.Stat(s.Replica.DraftPath(s.Replica.Device())); err != nil {
 		t.Errorf("the snapshot's draft is gone: %v", err)
 	}
-	must(t, s.KeepDraft(replica.Draft{V: 1, Entry: owners, Body: revocation("second")}))
+	must(t, s.Replica.KeepDraft(replica.Draft{V: 1, Entry: owners, Body: revocation("second")}))
 	s.Close()
 
 	s = o.begin(t)
-	wantHead(s, s.Device(), snapshot)
+	wantHead(s, s.Replica.Device(), snapshot)
 	must(t, s.Charters.BeginOwner(ctx, o.kit.Entropy))
 	wantHead(s, key.Public(), owners)
 }

@@ -151,12 +151,12 @@ const (
 	confirmedLimit   = 2 << 20
 )
 
-func (s session) confirmedPath() string { return filepath.Join(s.History.Dir, confirmedName) }
+func (s session) confirmedPath() string { return filepath.Join(s.Replica.History.Dir, confirmedName) }
 
 // readConfirmed returns the numbers of the segments that were confirmed under the charter in force.
 func (s session) readConfirmed() ledger.Numbers {
 	var f confirmedFile
-	p, ok := local.ReadTagged(s.confirmedPath(), s.CacheKey(confirmedContext), confirmedLimit)
+	p, ok := local.ReadTagged(s.confirmedPath(), s.Replica.CacheKey(confirmedContext), confirmedLimit)
 	if !ok || wire.Decode(p, &f) != nil || f.Charter != s.Charter().CID() {
 		return ledger.Numbers{}
 	}
@@ -177,7 +177,7 @@ func (s session) writeConfirmed(all ledger.Numbers) {
 		}
 	}
 	if p, err := wire.Encode(f); err == nil {
-		local.WriteTagged(s.confirmedPath(), s.CacheKey(confirmedContext), p)
+		local.WriteTagged(s.confirmedPath(), s.Replica.CacheKey(confirmedContext), p)
 	}
 }
 

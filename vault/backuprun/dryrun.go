@@ -13,7 +13,7 @@ import (
 func DryRun(ctx context.Context, s *vault.Session, b Backup) (r Result, err error) {
 	b.dryRun, b.Archive.TryOpen = true, true
 	if s != nil {
-		b.Archive.Network, b.Archive.Home = s.Charter().Network, s.Home.Dir
+		b.Archive.Network, b.Archive.Home = s.Replica.Charter().Network, s.Replica.Home.Dir
 	}
 	archiver := &snapshot.Archiver{Options: b.Archive}
 	var sub *subject

@@ -118,7 +118,7 @@ type notedSession struct {
 
 func heldSession(t *testing.T) notedSession {
 	s := vault.Over(&replica.Replica{Home: local.Home{Dir: t.TempDir()}, Profile: local.Profile{Name: "shop"}})
-	if err := os.MkdirAll(s.Home.VaultDir("shop"), 0o700); err != nil {
+	if err := os.MkdirAll(s.Replica.Home.VaultDir("shop"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return notedSession{sessionOf(s), sessionOf(s).openNotes()}

@@ -69,7 +69,7 @@ func (h filled) add(id [16]byte) { h[id] = true }
 func (c *pathNotes) pathID(path string) [16]byte { return c.idUnder(c.common.Host, path) }
 
 func (s session) idUnder(host string, paths ...string) [16]byte {
-	return snapshot.SourceID(s.Profile.Keys, host, paths)
+	return snapshot.SourceID(s.Replica.Profile.Keys, host, paths)
 }
 
 // A row has the IDs of a source and of one of its paths.

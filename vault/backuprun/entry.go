@@ -95,7 +95,7 @@ func (e *entryMaker) prepare(ctx context.Context, r *round, w part, snap snapsho
 }
 
 func (s session) sealSnapshot(snap snapshot.Snapshot) ([]byte, error) {
-	signed, err := snapshot.SignSnapshot(s.Profile.Device, snap)
+	signed, err := snapshot.SignSnapshot(s.Replica.Profile.Device, snap)
 	if err != nil {
 		return nil, err
 	}

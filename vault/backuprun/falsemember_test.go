@@ -100,12 +100,12 @@ func (m interrupted) meetsAll(t *testing.T, s *vault.Session, members []ledger.M
 // meetsWith is meetsAll for members that need no vote key. It returns the session's way to the nodes.
 func (m interrupted) meetsWith(t *testing.T, s *vault.Session, members []ledger.Member, other func(i int, truth *ledgerrpc.Member) everythingOf) rpc.Opener {
 	t.Helper()
-	over := rpc.Over[p2p.Stream](s.Host)
+	over := rpc.Over[p2p.Stream](s.Replica.Host)
 	client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
 	t.Cleanup(client.Close)
 	inside, replaced := pipenet.New(), map[ident.PublicKey]bool{}
 	for i, member := range members {
-		truth := client.Member(member.Node, s.Profile.Grant)
+		truth := client.Member(member.Node, s.Replica.Profile.Grant)
 		l := other(i, truth)
 		replaced[member.Node] = true
 		at := inside.Host(member.Node)
@@ -116,9 +116,9 @@ func (m interrupted) meetsWith(t *testing.T, s *vault.Session, members []ledger.
 			Admit: func(context.Context, ledgerrpc.Request) error { return nil },
 		})
 	}
-	b := between{over, replaced, inside.Host(s.Device())}
-	s.LedgerClient.Close()
-	s.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
+	b := between{over, replaced, inside.Host(s.Replica.Device())}
+	s.Replica.LedgerClient.Close()
+	s.Replica.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
 	return b
 }
 

@@ -74,9 +74,9 @@ func (f *forsworn) Slice(context.Context, shardrpc.Ref, io.Writer, int64, int64)
 func (f *forsworn) Receipt(_ context.Context, nonce shardrpc.Nonce, refs []shardrpc.Ref) (ident.Signed, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	now := ledger.Millis(f.s.Options.Now())
+	now := ledger.Millis(f.s.Replica.Options.Now())
 	r := ledger.Receipt{
-		V: 1, Vault: f.s.Vault(), Charter: f.s.Charter().CID(), Device: f.s.Device(), Node: f.node.Node, Nonce: nonce,
+		V: 1, Vault: f.s.Replica.Vault(), Charter: f.s.Replica.Charter().CID(), Device: f.s.Replica.Device(), Node: f.node.Node, Nonce: nonce,
 		Time: now, Until: now + 8*ledger.LeastHold.Milliseconds()/7,
 	}
 	for _, ref := range refs {
@@ -88,20 +88,20 @@ func (f *forsworn) Receipt(_ context.Context, nonce shardrpc.Nonce, refs []shard
 	}{r, nil}
 	padded.More = make([]byte, f.lie(&padded.Receipt))
 	p, err := wire.Encode(padded)
-	return f.vote.Sign(ledger.LabelReceipt, f.s.Vault(), p), err
+	return f.vote.Sign(ledger.LabelReceipt, f.s.Replica.Vault(), p), err
 }
 
 // putForsworn puts such a holder in the place of a true one.
 func putForsworn(t *testing.T, m interrupted, s *vault.Session) *forsworn {
-	member := s.Charter().Members[1]
+	member := s.Replica.Charter().Members[1]
 	f := &forsworn{s: s, node: member, vote: m.certifiedKey(t, s, member), rows: map[ident.CID]erasure.Descriptor{}}
 	f.lie = func(*ledger.Receipt) int { return 0 }
 	inside := pipenet.New()
 	at := inside.Host(member.Node)
 	t.Cleanup(at.Close)
 	shardrpc.Serve(at, f, shardrpc.Limits{})
-	s.ShardClient.Close()
-	s.ShardClient = shardrpc.NewClient(between{rpc.Over[p2p.Stream](s.Host), map[ident.PublicKey]bool{member.Node: true}, inside.Host(s.Device())}, shardrpc.Limits{})
+	s.Replica.ShardClient.Close()
+	s.Replica.ShardClient = shardrpc.NewClient(between{rpc.Over[p2p.Stream](s.Replica.Host), map[ident.PublicKey]bool{member.Node: true}, inside.Host(s.Replica.Device())}, shardrpc.Limits{})
 	return f
 }
 
@@ -128,7 +128,7 @@ func TestFalseReceipts(t *testing.T) {
 			return 0
 		}},
 		{"a promise that ends before the members see it", true, func(r *ledger.Receipt) int {
-			r.Until = ledger.Millis(s.Options.Now().Add(ledger.LeastLeft)) + 1
+			r.Until = ledger.Millis(s.Replica.Options.Now().Add(ledger.LeastLeft)) + 1
 			r.Time = r.Until - ledger.LeastHold.Milliseconds()
 			return 0
 		}},
@@ -155,9 +155,9 @@ func TestCertificateEndsDuringBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.close()
-	ends := s.Charter().Members[1].Node
+	ends := s.Replica.Charter().Members[1].Node
 	n := c.entries.open.nodes[ends]
-	n.cert.Expires = ledger.Millis(s.Options.Now()) + 1
+	n.cert.Expires = ledger.Millis(s.Replica.Options.Now()) + 1
 	c.entries.open.nodes[ends] = n
 	snap, _, err := c.reader.archive(t.Context())
 	if err != nil {
@@ -221,7 +221,7 @@ func TestGoneHoldersMustProveTheirShards(t *testing.T) {
 	t.Parallel()
 	m := newMachineCoded(t, 4, erasure.Code{K: 2, N: 4}, func(local.Kit) error { return nil })
 	s := m.begin(t)
-	liar, members := putForsworn(t, m, s).node.Node, s.Charter().Members
+	liar, members := putForsworn(t, m, s).node.Node, s.Replica.Charter().Members
 	for _, c := range []struct {
 		name    string
 		weights []holders.NodeWeight

@@ -25,7 +25,7 @@ func TestVaultWithACodeThatTakesNoBackup(t *testing.T) {
 	s := vault.Over(replicatest.New(t, v))
 	up := replicatest.RoomyNodes(v.Charter)
 	if r := s.Holders.Room(up, nil); !r.Enough() || r.Code != nil {
-		t.Errorf("code %v: %+v", s.Charter().Code, r)
+		t.Errorf("code %v: %+v", s.Replica.Charter().Code, r)
 	}
 	replicatest.Alter(s.Replica, func(ch *ledger.Charter) { ch.Code = ledger.Code{K: 2, N: 4} })
 	r := s.Holders.Room(up, nil)

@@ -64,7 +64,7 @@ func TestLowFloorsOfALiarBlockNoLane(t *testing.T) {
 			o := newOwnerMachine(t, 4)
 			o.joinAs(t, o.kit.Entropy, "stolen", ledger.Append)
 			s := o.begin(t)
-			members, high := s.Charter().Members, ledger.Millis(s.Options.Now())-60_000
+			members, high := s.Replica.Charter().Members, ledger.Millis(s.Replica.Options.Now())-60_000
 			s.Close()
 			revoke := func(liar claimsFloor, away bool) error {
 				s := o.open()

@@ -87,7 +87,7 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		return s.Charter()
+		return s.Replica.Charter()
 	}
 	var all []ident.PublicKey
 	for _, x := range create("other").Members {
@@ -98,14 +98,14 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 	if out, err := s.Charters.Change(t.Context(), entropy, charters.Change{Renew: true}); err != nil || !out.Done {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	former := s.Charter()
+	former := s.Replica.Charter()
 	s.Close()
 	keys := map[ident.PublicKey]ident.PrivateKey{}
 	for _, x := range former.Members {
 		keys[x.Node] = m.voteKey(t, x)
 	}
 	s = m.begin(t)
-	old := s.History.Heads()
+	old := s.Replica.History.Heads()
 	s.Close()
 	before := filepath.Join(dir, "before")
 	if err := os.CopyFS(before, os.DirFS(m.home.Cache)); err != nil {
@@ -116,7 +116,7 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 	if err != nil || !out.Done {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	changed := s.History.Heads()
+	changed := s.Replica.History.Heads()
 	s.Close()
 	for _, c := range []struct{ away, broken, begun bool }{{}, {broken: true}, {broken: true, begun: true}, {away: true}} {
 		old := old
@@ -138,15 +138,15 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 		}
 		defer s.Close()
 		if c.away {
-			s.Contacts.At = 1 // it has looked around long ago
+			s.Replica.Contacts.At = 1 // it has looked around long ago
 		}
-		over, inside := rpc.Over[p2p.Stream](s.Host), pipenet.New()
+		over, inside := rpc.Over[p2p.Stream](s.Replica.Host), pipenet.New()
 		client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
 		defer client.Close()
-		b := between{over, map[ident.PublicKey]bool{}, inside.Host(s.Device())}
+		b := between{over, map[ident.PublicKey]bool{}, inside.Host(s.Replica.Device())}
 		for _, x := range former.Members {
 			b.false[x.Node] = true
-			truth := client.Member(x.Node, s.Profile.Grant)
+			truth := client.Member(x.Node, s.Replica.Profile.Grant)
 			l := formerMember{falseMember{Member: truth, key: keys[x.Node], heads: func(h *ledger.Heads) {
 				h.Charter, h.Lanes = former.CID(), nil
 				for lane, l := range old {
@@ -180,36 +180,36 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 		for _, x := range out.Charter.Members {
 			if c.broken && !b.false[x.Node] {
 				b.false[x.Node] = true
-				at, l := inside.Host(x.Node), withoutBodies{falseMember{Member: client.Member(x.Node, s.Profile.Grant)}}
+				at, l := inside.Host(x.Node), withoutBodies{falseMember{Member: client.Member(x.Node, s.Replica.Profile.Grant)}}
 				defer at.Close()
 				ledgerrpc.Serve(at, ledgerrpc.Config{Reader: l, Successor: l, Admit: func(context.Context, ledgerrpc.Request) error { return nil }})
 			}
 		}
-		s.LedgerClient.Close()
-		s.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
-		st, err := s.Sync(t.Context())
-		if err != nil || (s.Charter().CID() != out.Charter.CID()) != c.broken || c.broken && st.Enough() == nil {
-			t.Errorf("%+v: charter %d counts, %+v, %v", c, s.Charter().Number, st, err)
+		s.Replica.LedgerClient.Close()
+		s.Replica.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
+		st, err := s.Replica.Sync(t.Context())
+		if err != nil || (s.Replica.Charter().CID() != out.Charter.CID()) != c.broken || c.broken && st.Enough() == nil {
+			t.Errorf("%+v: charter %d counts, %+v, %v", c, s.Replica.Charter().Number, st, err)
 		}
 		if c.broken { // the next command knows it too, and asks again
-			if _, err := s.Sign(s.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot}, nil); !errors.Is(err, poll.ErrNetwork) || s.Charters.CheckView() == nil {
+			if _, err := s.Replica.Sign(s.Replica.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot}, nil); !errors.Is(err, poll.ErrNetwork) || s.Charters.CheckView() == nil {
 				t.Errorf("%+v: it acts under the former charter: %v", c, err)
 			}
-			s.Flush()
+			s.Replica.Flush()
 			next, err := vault.Open(t.Context(), m.home, "shop", m.opts)
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer next.Close()
-			next.LedgerClient.Close()
-			next.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
+			next.Replica.LedgerClient.Close()
+			next.Replica.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
 			for _, x := range out.Charter.Members {
 				if _, was := former.MemberByNode(x.Node); !was {
 					delete(b.false, x.Node)
 				}
 			}
-			if _, err := next.Sync(t.Context()); err != nil || next.Charter().CID() != out.Charter.CID() {
-				t.Errorf("%+v: the next command stays with charter %d: %v", c, next.Charter().Number, err)
+			if _, err := next.Replica.Sync(t.Context()); err != nil || next.Replica.Charter().CID() != out.Charter.CID() {
+				t.Errorf("%+v: the next command stays with charter %d: %v", c, next.Replica.Charter().Number, err)
 			}
 		}
 	}

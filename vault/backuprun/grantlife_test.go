@@ -71,7 +71,7 @@ func (m interrupted) opened(t *testing.T) *vault.Session {
 func (m interrupted) meetsLoneClock(t *testing.T, s *vault.Session) {
 	t.Helper()
 	var asked atomic.Bool
-	m.meetsAll(t, s, s.Charter().Members, func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+	m.meetsAll(t, s, s.Replica.Charter().Members, func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		if i > 0 {
 			return lateMember{truth, &asked}
 		}
@@ -92,7 +92,7 @@ func TestLoneLiarExtendsNoGrant(t *testing.T) {
 	if _, _, err := s.Registry.AddDevice(t.Context(), kit.Entropy, devices.NewDevice{Request: request, Rights: ledger.Read, Life: guestLife}); err != nil {
 		t.Fatal(err)
 	}
-	if g := s.History.Grants[request.Device]; g.ValidAt(time.Now()) != nil || g.ValidAt(time.Now().Add(guestLife)) == nil {
+	if g := s.Replica.History.Grants[request.Device]; g.ValidAt(time.Now()) != nil || g.ValidAt(time.Now().Add(guestLife)) == nil {
 		t.Errorf("a grant for one day ends on %s", ledger.Time(g.Expires))
 	}
 }
@@ -113,20 +113,20 @@ func TestLoneLiarPassesNoReaderOver(t *testing.T) {
 	}
 	s.Close()
 	s = m.opened(t)
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
 
 	s = m.opened(t)
 	m.meetsLoneClock(t, s)
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Charters.RenewReaders(t.Context(), kit.Entropy); err != nil {
 		t.Fatal(err)
 	}
-	if given, err := s.Charters.IdentitiesGiven(t.Context()); err != nil || given[request.Device] != s.Charter().Identity {
-		t.Errorf("the reader has identity %d of %d: %v", given[request.Device], s.Charter().Identity, err)
+	if given, err := s.Charters.IdentitiesGiven(t.Context()); err != nil || given[request.Device] != s.Replica.Charter().Identity {
+		t.Errorf("the reader has identity %d of %d: %v", given[request.Device], s.Replica.Charter().Identity, err)
 	}
 }

@@ -68,7 +68,7 @@ func TestHiddenMovesStopNoRestore(t *testing.T) {
 				w.holders[row] = nil
 			}
 			s := w.reopen(c.left)
-			if _, err := s.Sync(t.Context()); err != nil {
+			if _, err := s.Replica.Sync(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			snap, err := s.Catalog.Resolve(t.Context(), "latest", catalog.Filter{})
@@ -94,7 +94,7 @@ func TestHiddenMovesAreNoLossForACheck(t *testing.T) {
 		w.move(1, 0, false, 1)
 		w.move(2, 1, false, 2)
 		s := w.reopen(left)
-		_, err := s.Sync(t.Context())
+		_, err := s.Replica.Sync(t.Context())
 		w.check(err)
 		h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true})
 		w.check(err)
@@ -129,9 +129,9 @@ func newMovedVault(t *testing.T) *movedVault {
 	w.s = w.begin(t)
 	_, err := Run(t.Context(), w.s, Backup{Name: "f", Stream: bytes.NewReader(w.data), Program: "test"})
 	w.check(err)
-	all, err := segments.OfLane(t.Context(), w.s.Replica, w.s.Device(), 1)
+	all, err := segments.OfLane(t.Context(), w.s.Replica, w.s.Replica.Device(), 1)
 	w.check(err)
-	w.segments, w.members = all.Segments, slices.Clone(w.s.Charter().Members)
+	w.segments, w.members = all.Segments, slices.Clone(w.s.Replica.Charter().Members)
 	row := func(m ledger.Member) uint { return uint(slices.Index(w.segments[0].Nodes, m.Node)) }
 	slices.SortFunc(w.members, func(a, b ledger.Member) int { return cmp.Compare(row(a), row(b)) })
 	return w
@@ -143,19 +143,19 @@ func (w *movedVault) move(row, to int, hidden bool, ms int64) {
 	w.check(err)
 	d, err := erasure.ParseDescriptor(w.segments[0].Descriptor)
 	w.check(err)
-	now := ledger.Millis(w.s.Options.Now()) + ms
+	now := ledger.Millis(w.s.Replica.Options.Now()) + ms
 	var p ledgerrpc.Placement
 	for member := range 4 {
 		if hidden || member == 0 {
 			key := ledgertest.Key(fmt.Sprint("node ", to, member)).Public()
 			vote := ledgertest.Key(fmt.Sprint("vote ", to, member))
 			p.Certificate, err = ledger.SignNodeCertificate(operator, ledger.NodeCertificate{
-				Network: w.s.Charter().Network, Operator: operator.Public(), Name: name, Node: key, Vote: vote.Public(),
+				Network: w.s.Replica.Charter().Network, Operator: operator.Public(), Name: name, Node: key, Vote: vote.Public(),
 				Zone: w.members[to].Zone, Serial: 1, Issued: now - 1000, Expires: now + 2*ledger.LeastHold.Milliseconds(),
 			})
 			w.check(err)
 			p.Receipt, err = ledger.SignReceipt(vote, ledger.Receipt{
-				Vault: w.s.Vault(), Charter: w.s.Charter().CID(), Device: w.members[4].Node, Node: key, Time: now, Until: now + ledger.LeastHold.Milliseconds(),
+				Vault: w.s.Replica.Vault(), Charter: w.s.Replica.Charter().CID(), Device: w.members[4].Node, Node: key, Time: now, Until: now + ledger.LeastHold.Milliseconds(),
 				Shards: []ledger.ReceiptShard{{Segment: w.segments[0].CID, Index: int64(row), Shard: d.Shards[row]}},
 			})
 			w.check(err)
@@ -181,7 +181,7 @@ func (w *movedVault) reopen(left []int) *vault.Session {
 		d, err := erasure.ParseDescriptor(seg.Descriptor)
 		w.check(err)
 		for row, node := range seg.Nodes {
-			p, err := w.s.Holder(node).Get(t.Context(), shardrpc.Ref{Segment: seg.CID, Index: row}, d.Shards[row], d.RowSize(), nil)
+			p, err := w.s.Replica.Holder(node).Get(t.Context(), shardrpc.Ref{Segment: seg.CID, Index: row}, d.Shards[row], d.RowSize(), nil)
 			w.check(err)
 			shelf(node)
 			nodes := []ident.PublicKey{node}
@@ -190,7 +190,7 @@ func (w *movedVault) reopen(left []int) *vault.Session {
 			}
 			for _, node := range nodes {
 				if at := shelf(node); i > 0 || slices.Contains(left, row) {
-					w.check(at.Put(t.Context(), store.Key{Vault: w.s.Vault(), Segment: seg.CID, Index: row}, seg.Descriptor, bytes.NewReader(p)))
+					w.check(at.Put(t.Context(), store.Key{Vault: w.s.Replica.Vault(), Segment: seg.CID, Index: row}, seg.Descriptor, bytes.NewReader(p)))
 				}
 			}
 		}
@@ -200,7 +200,7 @@ func (w *movedVault) reopen(left []int) *vault.Session {
 	w.check(err)
 	t.Cleanup(func() { s.Close() })
 	w.meetsWith(t, s, w.members, func(i int, truth *ledgerrpc.Member) everythingOf { return showsMoves{truth, w.shown[i]} })
-	s.ShardClient.Close()
-	s.ShardClient = shardrpc.NewClient(inside.Host(s.Device()), shardrpc.Limits{})
+	s.Replica.ShardClient.Close()
+	s.Replica.ShardClient = shardrpc.NewClient(inside.Host(s.Replica.Device()), shardrpc.Limits{})
 	return s
 }

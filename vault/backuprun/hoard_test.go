@@ -136,15 +136,15 @@ func TestHoardOfRivalsBlocksNoChange(t *testing.T) {
 			var kit local.Kit
 			m := newMachine(t, func(k local.Kit) error { kit = k; return nil })
 			thief := m.joinAs(t, kit.Entropy, "stolen", ledger.Append).begin(t)
-			members := thief.Charter().Members
+			members := thief.Replica.Charter().Members
 			var h hoard
 			for attempt := int64(1); attempt <= 7; attempt++ {
 				signed, body := m.secondEntry(t, thief, fmt.Sprint(way, attempt))
-				start := ledger.LaneStart{Lane: thief.Device(), Height: 1, Entry: signed.CID(), Attempt: attempt}
+				start := ledger.LaneStart{Lane: thief.Replica.Device(), Height: 1, Entry: signed.CID(), Attempt: attempt}
 				h = append(h, rival{start, certifiedLater(t, thief, members[:3], attempt, signed, body), body})
 			}
 			for _, member := range members {
-				must(t, thief.Member(member).Adopt(t.Context(), thief.Vault(), h[0].link, h[0].body))
+				must(t, thief.Replica.Member(member).Adopt(t.Context(), thief.Replica.Vault(), h[0].link, h[0].body))
 			}
 			thief.Close()
 			s := m.begin(t)
@@ -192,7 +192,7 @@ func TestPlantedRivalKeepsNoNewMemberOut(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	m := newMachineWith(t, 5, func(local.Kit) error { return nil })
-	all := m.begin(t).Charter().Members
+	all := m.begin(t).Replica.Charter().Members
 	newcomer := all[4]
 	var kit local.Kit
 	o := vault.CreateOptions{Name: "shop", Bootstrap: m.net.Bootstrap(), Rights: ledger.Full, Device: "x", Options: m.opts}
@@ -205,20 +205,20 @@ func TestPlantedRivalKeepsNoNewMemberOut(t *testing.T) {
 	must(t, err)
 
 	thief := m.joinAs(t, kit.Entropy, "stolen", ledger.Append).begin(t)
-	members := thief.Charter().Members
+	members := thief.Replica.Charter().Members
 	var h hoard
 	for attempt := int64(1); attempt <= 2; attempt++ {
 		signed, body := m.secondEntry(t, thief, fmt.Sprint(attempt))
 		h = append(h, rival{link: certifiedLater(t, thief, members[:3], attempt, signed, body), body: body})
 	}
 	for _, member := range members {
-		must(t, thief.Member(member).Adopt(ctx, thief.Vault(), h[0].link, h[0].body))
+		must(t, thief.Replica.Member(member).Adopt(ctx, thief.Replica.Vault(), h[0].link, h[0].body))
 	}
-	_, err = thief.Member(newcomer).Key(ctx, thief.Vault(), [16]byte{1})
+	_, err = thief.Replica.Member(newcomer).Key(ctx, thief.Replica.Vault(), [16]byte{1})
 	must(t, err)
-	_, err = thief.Member(newcomer).Accept(ctx, thief.Profile.Charter)
+	_, err = thief.Replica.Member(newcomer).Accept(ctx, thief.Replica.Profile.Charter)
 	must(t, err)
-	must(t, thief.Member(newcomer).Adopt(ctx, thief.Vault(), h[1].link, h[1].body))
+	must(t, thief.Replica.Member(newcomer).Adopt(ctx, thief.Replica.Vault(), h[1].link, h[1].body))
 	thief.Close()
 
 	s := m.begin(t)
@@ -226,7 +226,7 @@ func TestPlantedRivalKeepsNoNewMemberOut(t *testing.T) {
 	must(t, err)
 	_, err = s.Charters.Change(ctx, kit.Entropy, charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0].Operator: newcomer.Operator}})
 	must(t, err)
-	_, err = s.Member(newcomer).Heads(ctx, s.Vault(), [16]byte{})
+	_, err = s.Replica.Member(newcomer).Heads(ctx, s.Replica.Vault(), [16]byte{})
 	must(t, err)
 }
 
@@ -254,7 +254,7 @@ func TestHoardOfRivalsBlocksNoRescue(t *testing.T) {
 			}
 			o := newOwnerMachine(t, 4)
 			thief := o.joinAs(t, o.kit.Entropy, "stolen", ledger.Append).begin(t)
-			members := thief.Charter().Members
+			members := thief.Replica.Charter().Members
 			var h hoard
 			var entries []ledger.Link
 			for i := range 14 {
@@ -265,11 +265,11 @@ func TestHoardOfRivalsBlocksNoRescue(t *testing.T) {
 					entries = append(entries, ledger.Link{Entry: signed, Body: body})
 				}
 				e := entries[i]
-				start := ledger.LaneStart{Lane: thief.Device(), Height: 1, Entry: e.Entry.CID(), Attempt: int64(i + 1)}
+				start := ledger.LaneStart{Lane: thief.Replica.Device(), Height: 1, Entry: e.Entry.CID(), Attempt: int64(i + 1)}
 				h = append(h, rival{start, certifiedLater(t, thief, members[:3], start.Attempt, e.Entry, e.Body), e.Body})
 			}
 			for _, member := range members {
-				must(t, thief.Member(member).Adopt(t.Context(), thief.Vault(), h[0].link, h[0].body))
+				must(t, thief.Replica.Member(member).Adopt(t.Context(), thief.Replica.Vault(), h[0].link, h[0].body))
 			}
 			thief.Close()
 			var keys []ident.PrivateKey
@@ -281,7 +281,7 @@ func TestHoardOfRivalsBlocksNoRescue(t *testing.T) {
 			if _, err := s.Charters.Change(t.Context(), o.kit.Entropy, charters.Change{Renew: true}); !errors.Is(err, charters.ErrWaits) {
 				t.Fatal(err)
 			}
-			lost := s.Voters().Lost
+			lost := s.Replica.Voters().Lost
 			o.meetsWith(t, s, members, func(i int, truth *ledgerrpc.Member) everythingOf {
 				switch operator := members[i].Operator; {
 				case way == "heads" && operator == lost[0].Operator:

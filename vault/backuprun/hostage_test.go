@@ -83,7 +83,7 @@ func TestHostagesCountTowardNoMargin(t *testing.T) {
 	}
 	first := m.begin(t)
 	backup(first)
-	members := first.Charter().Members
+	members := first.Replica.Charter().Members
 	first.Close()
 	for _, c := range []struct {
 		name                string
@@ -97,8 +97,8 @@ func TestHostagesCountTowardNoMargin(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := m.withHostages(t, members[:2], c.hostages, c.reporters)
-			st, err := s.Status(t.Context(), status.StatusSamples)
-			standing, _ := s.Sync(t.Context())
+			st, err := s.Inspector.Status(t.Context(), status.StatusSamples)
+			standing, _ := s.Replica.Sync(t.Context())
 			if got := st.Findings(standing).Verdict(); err != nil || got != c.verdict {
 				t.Errorf("status says %s, and that %d operators may fail: %v", got, st.Withstands, err)
 			}
@@ -118,7 +118,7 @@ func TestReceiptsOfHostagesMakeNoMargin(t *testing.T) {
 		t.Run(fmt.Sprint(hostages, " withhold"), func(t *testing.T) {
 			m := newMachineCoded(t, 4, erasure.Code{K: 2, N: 4}, func(local.Kit) error { return nil })
 			first := m.begin(t)
-			members := first.Charter().Members
+			members := first.Replica.Charter().Members
 			first.Close()
 			s := m.withHostages(t, members[:2], hostages, 4)
 			r, err := Run(t.Context(), s, Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
@@ -147,12 +147,12 @@ func TestListsOfFaultedHoldersMakeNoMargin(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			m := newMachineCoded(t, 4, erasure.Code{K: 2, N: 4}, func(local.Kit) error { return nil })
 			first := m.begin(t)
-			members := first.Charter().Members
+			members := first.Replica.Charter().Members
 			_, err := Run(t.Context(), first, Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
 			must(t, err)
 			first.Close()
 			s := m.withFinding(t, c.finding, members[:2], c.hostages, 4)
-			st, err := s.Status(t.Context(), status.StatusSamples)
+			st, err := s.Inspector.Status(t.Context(), status.StatusSamples)
 			must(t, err)
 			r, err := Run(t.Context(), s, Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
 			must(t, err)
@@ -173,7 +173,7 @@ func (m interrupted) withHostages(t *testing.T, gone []ledger.Member, hostages, 
 func (m interrupted) withFinding(t *testing.T, finding ledger.HolderReport, about []ledger.Member, hostages, reporters int) *vault.Session {
 	t.Helper()
 	s := m.begin(t)
-	ch, way := s.Charter(), withholding{Opener: rpc.Over[p2p.Stream](s.Host)}
+	ch, way := s.Replica.Charter(), withholding{Opener: rpc.Over[p2p.Stream](s.Replica.Host)}
 	var found []ledger.HolderReport
 	for i, h := range about {
 		finding.Node = h.Node
@@ -183,15 +183,15 @@ func (m interrupted) withFinding(t *testing.T, finding ledger.HolderReport, abou
 		}
 	}
 	m.meetsAll(t, s, ch.Members, func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
-		r := ledger.AuditReport{Vault: ch.ID(), Charter: ch.CID(), Operator: ch.Members[i].Operator, Clock: ledger.Millis(s.Options.Now())}
+		r := ledger.AuditReport{Vault: ch.ID(), Charter: ch.CID(), Operator: ch.Members[i].Operator, Clock: ledger.Millis(s.Replica.Options.Now())}
 		if i >= len(ch.Members)-reporters {
 			r.Holders = found
 		}
 		return faulting{truth, key, r}
 	})
-	s.ShardClient.Close()
-	s.ShardClient = shardrpc.NewClient(way, shardrpc.Limits{})
-	if err := os.RemoveAll(filepath.Join(s.Home.CacheDir(s.Vault()), "weights")); err != nil { // as after a day
+	s.Replica.ShardClient.Close()
+	s.Replica.ShardClient = shardrpc.NewClient(way, shardrpc.Limits{})
+	if err := os.RemoveAll(filepath.Join(s.Replica.Home.CacheDir(s.Replica.Vault()), "weights")); err != nil { // as after a day
 		t.Fatal(err)
 	}
 	s.Holders.Weights.Nodes = nil

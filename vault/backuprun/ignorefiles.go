@@ -21,7 +21,7 @@ func (c *commit) noteIgnoreFiles(snap snapshot.Snapshot) {
 	if b.Job != "" {
 		b.Key = b.Job
 	}
-	if err := news.IgnoreBookIn(s.Home.VaultDir(s.Profile.Name)).Note(b); err != nil {
+	if err := news.IgnoreBookIn(s.Replica.Home.VaultDir(s.Replica.Profile.Name)).Note(b); err != nil {
 		s.Warn("the ignore files have changed, and that cannot be saved as news: %v", err)
 	}
 }

@@ -45,7 +45,7 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		if _, err := s.Sync(t.Context()); err != nil {
+		if _, err := s.Replica.Sync(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		return s.Catalog.Resolve(t.Context(), catalog.Latest, f)
@@ -137,8 +137,8 @@ func TestObjectOfARevokedDevice(t *testing.T) {
 	_, err = s.Registry.RevokeDevice(t.Context(), entropy, "stolen")
 	must(t, err)
 	head := claim.Final.Link
-	listed := index.Listed{Height: head.Entry.Height, Entry: head.CID, Keys: len(s.Profile.Identities)}
-	must(t, s.Index.AddObjects(head.Entry.Lane, listed, nil, map[ident.CID][]ident.CID{snap.Object: {head.CID}}))
+	listed := index.Listed{Height: head.Entry.Height, Entry: head.CID, Keys: len(s.Replica.Profile.Identities)}
+	must(t, s.Replica.Index.AddObjects(head.Entry.Lane, listed, nil, map[ident.CID][]ident.CID{snap.Object: {head.CID}}))
 	if found, err := s.Catalog.FindObject(t.Context(), snap.Object); err != nil || found.ID() != object.ID() || found.Info.Object != snap.Object {
 		t.Errorf("the object is in %.8s, not %.8s: %v", found.ID(), object.ID(), err)
 	}
@@ -157,11 +157,11 @@ func TestLaterClosedSnapshotNeedsNoDevice(t *testing.T) {
 	s.Close()
 	s = m.joinAs(t, entropy, "new", ledger.Full).begin(t)
 	storeText(t, s, job, 2)
-	delete(s.History.Grants, s.Device()) // closes its snapshot
-	must(t, s.ProveTime(t.Context(), &s.History.Lanes[good.Final.Link.Entry.Lane][0]))
-	at := s.History.Lanes[good.Final.Link.Entry.Lane][0].Time
+	delete(s.Replica.History.Grants, s.Replica.Device()) // closes its snapshot
+	must(t, s.Replica.ProveTime(t.Context(), &s.Replica.History.Lanes[good.Final.Link.Entry.Lane][0]))
+	at := s.Replica.History.Lanes[good.Final.Link.Entry.Lane][0].Time
 	for _, f := range []catalog.Filter{{At: at}, {At: at, Hosts: []string{job.Host}}} {
-		s.History.Lanes[s.Device()][0].Time = time.Time{}
+		s.Replica.History.Lanes[s.Replica.Device()][0].Time = time.Time{}
 		if got, err := s.Catalog.Resolve(t.Context(), catalog.Latest, f); err != nil || got.ID() != good.ID() {
 			t.Errorf("hosts %q: %.8s, %v", f.Hosts, got.ID(), err)
 		}
@@ -182,7 +182,7 @@ func TestOwnLatestReadsNoOtherDevice(t *testing.T) {
 	if got, err := s.Catalog.Resolve(t.Context(), catalog.Latest, catalog.Filter{Holds: "/dump.sql"}); err != nil || got.ID() != good.ID() {
 		t.Errorf("latest: %.8s of device %s, %v", got.ID(), got.Device, err)
 	}
-	if read, err := s.Index.Done(bad.Final.Link.CID); err != nil || read {
+	if read, err := s.Replica.Index.Done(bad.Final.Link.CID); err != nil || read {
 		t.Errorf("the thief's snapshot was read: %v", err)
 	}
 }

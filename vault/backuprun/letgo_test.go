@@ -37,7 +37,7 @@ func TestDraftWithoutItsShards(t *testing.T) {
 		must(t, err)
 	}
 	s = m.begin(t)
-	if head, _ := s.History.Head(s.Device()); head.CID == signed.CID() {
+	if head, _ := s.Replica.History.Head(s.Replica.Device()); head.CID == signed.CID() {
 		t.Fatal("a snapshot is final without its shards")
 	}
 	r, err := Run(t.Context(), s, Backup{Name: "f", Stream: strings.NewReader("draft"), Program: "test"})

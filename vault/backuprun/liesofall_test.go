@@ -265,7 +265,7 @@ func TestBeliefs(t *testing.T) {
 			t.Fatal(err)
 		}
 		is.all = append(is.all, b.ID())
-		if s.Rights().CanRead() {
+		if s.Replica.Rights().CanRead() {
 			is.latest, is.newest = b.ID(), p
 		}
 	}
@@ -296,7 +296,7 @@ func TestBeliefs(t *testing.T) {
 	if err != nil || len(asked) != 1 {
 		t.Fatalf("%+v, %v", asked, err)
 	}
-	now := s.Charter()
+	now := s.Replica.Charter()
 	is.request, is.charter = asked[0].Request.Hex(), now.CID()
 	s.Close()
 	for range *lies {
@@ -323,7 +323,7 @@ func TestBeliefs(t *testing.T) {
 		if _, err := s.Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		adds := !s.Rights().CanRead()
+		adds := !s.Replica.Rights().CanRead()
 		if !adds {
 			is.believed(t, s)
 		}
@@ -339,8 +339,8 @@ func TestBeliefs(t *testing.T) {
 // believed holds what a session says against the truth.
 func (is truth) believed(t *testing.T, s *vault.Session) {
 	t.Helper()
-	if s.Charter().CID() != is.charter {
-		t.Errorf("charter %d is in force", s.Charter().Number)
+	if s.Replica.Charter().CID() != is.charter {
+		t.Errorf("charter %d is in force", s.Replica.Charter().Number)
 	}
 	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	var ids []string

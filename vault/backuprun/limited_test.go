@@ -40,7 +40,7 @@ func TestFullLedgersAreNotSafe(t *testing.T) {
 		{[]error{ledgerrpc.ErrFull, ledger.ErrReceipt}, status.VerdictSafe}, // one member may lie
 	} {
 		s := m.opened(t)
-		m.meetsAll(t, s, s.Charter().Members[:len(step.refusals)], func(i int, truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+		m.meetsAll(t, s, s.Replica.Charter().Members[:len(step.refusals)], func(i int, truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
 			return withoutRoom{truth, step.refusals[i]}
 		})
 		_, err := s.Begin(t.Context())
@@ -51,9 +51,9 @@ func TestFullLedgersAreNotSafe(t *testing.T) {
 		}
 		s.Close()
 		s = m.opened(t)
-		standing, err := s.Sync(t.Context())
+		standing, err := s.Replica.Sync(t.Context())
 		must(t, err)
-		st, err := s.Status(t.Context(), status.StatusSamples)
+		st, err := s.Inspector.Status(t.Context(), status.StatusSamples)
 		if got := st.Findings(standing).Verdict(); err != nil || got != step.want {
 			t.Errorf("after %v the verdict is %s: %v", step.refusals, got, err)
 		}
@@ -69,7 +69,7 @@ func TestFullLedgerBesideAnAbsentMember(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.opened(t)
 	defer s.Close()
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	_, err := m.net.Break(t.Context(), testnet.Kill, "operator="+members[0].Name)
 	must(t, err)
 	m.meets(t, s, members[1], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
@@ -80,7 +80,7 @@ func TestFullLedgerBesideAnAbsentMember(t *testing.T) {
 	if _, err := Run(t.Context(), s, Backup{Name: "f", Stream: strings.NewReader("more"), Program: "test"}); err == nil {
 		t.Fatal("the backup has succeeded")
 	}
-	st, err := s.Status(t.Context(), status.StatusSamples)
+	st, err := s.Inspector.Status(t.Context(), status.StatusSamples)
 	if got := st.Findings(standing).Verdict(); err != nil || got.Safe() {
 		t.Errorf("the verdict is %s: %v", got, err)
 	}

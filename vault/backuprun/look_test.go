@@ -31,7 +31,7 @@ func TestLookNeedsAnswersAboutRequests(t *testing.T) {
 	s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
 	must(t, err)
 	defer s.Close()
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	m.meets(t, s, members[0], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return hidesRequests{truth} })
 	_, err = s.News.Look(t.Context())
 	must(t, err)
@@ -42,7 +42,7 @@ func TestLookNeedsAnswersAboutRequests(t *testing.T) {
 	if all, err := s.News.Look(t.Context()); !errors.Is(err, poll.ErrNetwork) || len(all) == 0 {
 		t.Errorf("%d news, %v", len(all), err)
 	}
-	must(t, s.StandingOf(s.Heard()).Enough())
+	must(t, s.Replica.StandingOf(s.Replica.Heard()).Enough())
 }
 
 // hidesReleases is a member that answers everything but questions about releases.
@@ -60,8 +60,8 @@ func TestSyncNeedsAnswersAboutReleases(t *testing.T) {
 	s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
 	must(t, err)
 	defer s.Close()
-	m.meetsAll(t, s, s.Charter().Members[1:], func(_ int, truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return hidesReleases{truth} })
-	if st, err := s.Sync(t.Context()); err != nil || st.Freshness != ledger.FreshUnknown || len(st.Silent) != 3 {
+	m.meetsAll(t, s, s.Replica.Charter().Members[1:], func(_ int, truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return hidesReleases{truth} })
+	if st, err := s.Replica.Sync(t.Context()); err != nil || st.Freshness != ledger.FreshUnknown || len(st.Silent) != 3 {
 		t.Errorf("%+v, %v", st, err)
 	}
 	if all, err := s.News.Look(t.Context()); !errors.Is(err, poll.ErrNetwork) || len(all) == 0 {

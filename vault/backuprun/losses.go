@@ -18,7 +18,7 @@ import (
 // knows only its own, and of their snapshots little more than the IDs. It does not learn of an acceptance on another device.
 func Losses(ctx context.Context, opened *vault.Session) ([]catalog.Loss, error) {
 	s := sessionOf(opened)
-	if len(s.Profile.Identities) > 0 {
+	if len(s.Replica.Profile.Identities) > 0 {
 		return s.Catalog.Losses(ctx)
 	}
 	var all []catalog.Loss
@@ -41,9 +41,9 @@ func Losses(ctx context.Context, opened *vault.Session) ([]catalog.Loss, error) 
 
 // ownSnapshot returns a snapshot of this device without opening it; the zero one if it is deleted.
 func (s session) ownSnapshot(id string) catalog.Snapshot {
-	for _, l := range slices.Backward(s.History.Lanes[s.Device()]) {
-		if l.CID.Hex() == id && !s.Releases.IsForgotten(l.CID) {
-			return catalog.Snapshot{Link: l, Device: s.History.DeviceName(s.Device())}
+	for _, l := range slices.Backward(s.Replica.History.Lanes[s.Device()]) {
+		if l.CID.Hex() == id && !s.Replica.Releases.IsForgotten(l.CID) {
+			return catalog.Snapshot{Link: l, Device: s.Replica.History.DeviceName(s.Device())}
 		}
 	}
 	return catalog.Snapshot{}
@@ -69,7 +69,7 @@ func DecideLosses(ctx context.Context, s *vault.Session, of history.Link, d Loss
 func AnswerLosses(ctx context.Context, opened *vault.Session, of history.Link, d LossDecision) (ended []snapshot.Loss, err error) {
 	s := sessionOf(opened)
 	lane, source := of.Entry.Lane, of.Entry.Source
-	if lane != s.Device() && s.History.Grants[s.Device()].Rights != ledger.Full {
+	if lane != s.Device() && s.Replica.History.Grants[s.Device()].Rights != ledger.Full {
 		return nil, fmt.Errorf("%w: deciding about another device's losses needs full rights", replica.ErrNoRight)
 	}
 	open, earlier, err := s.openLosses(ctx, of)

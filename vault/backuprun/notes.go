@@ -38,7 +38,9 @@ type sourceNotes struct {
 	content *notesContent // nil until it is read
 }
 
-func (s session) openNotes() *sourceNotes { return &sourceNotes{dir: s.Home.VaultDir(s.Profile.Name)} }
+func (s session) openNotes() *sourceNotes {
+	return &sourceNotes{dir: s.Replica.Home.VaultDir(s.Replica.Profile.Name)}
+}
 
 // read returns content that the caller must not change. A damaged file is as good as none.
 func (n *sourceNotes) read() notesContent {

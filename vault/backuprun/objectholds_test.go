@@ -57,7 +57,7 @@ func TestObjectsNeverExpire(t *testing.T) {
 		}
 		return ids
 	}
-	exposed, err := s.Catalog.ExposedObjects(t.Context(), s.DeviceLanes())
+	exposed, err := s.Catalog.ExposedObjects(t.Context(), s.Replica.DeviceLanes())
 	if ids := expiring(); err != nil || len(exposed) != 1 || exposed[0].CID != old || len(ids) != 2 {
 		t.Fatalf("%d objects are exposed, and %d snapshots can expire: %v", len(exposed), len(ids), err)
 	}
@@ -66,9 +66,9 @@ func TestObjectsNeverExpire(t *testing.T) {
 		_, err = s.Begin(t.Context())
 		check(err)
 	}
-	exposed, err = s.Catalog.ExposedObjects(t.Context(), s.DeviceLanes())
-	if ids := expiring(); err != nil || len(exposed) != 0 || len(ids) != 1 || ids[0] != dump || s.History.Height(s.Device()) != 6 {
-		t.Errorf("%d objects are exposed, %v can expire, the lane has %d entries: %v", len(exposed), ids, s.History.Height(s.Device()), err)
+	exposed, err = s.Catalog.ExposedObjects(t.Context(), s.Replica.DeviceLanes())
+	if ids := expiring(); err != nil || len(exposed) != 0 || len(ids) != 1 || ids[0] != dump || s.Replica.History.Height(s.Replica.Device()) != 6 {
+		t.Errorf("%d objects are exposed, %v can expire, the lane has %d entries: %v", len(exposed), ids, s.Replica.History.Height(s.Replica.Device()), err)
 	}
 
 	replacement, err := s.Catalog.Resolve(t.Context(), clienttest.CarryNamed(t, s, old.Hex(), snapshot.Compacted, ""), catalog.Filter{})

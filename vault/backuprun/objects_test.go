@@ -65,17 +65,17 @@ func TestManyObjects(t *testing.T) {
 	for i := range count {
 		find(i)
 	}
-	at, err := s.Index.Listed(s.Device())
-	if err != nil || at.Height != s.History.Height(s.Device()) {
+	at, err := s.Replica.Index.Listed(s.Replica.Device())
+	if err != nil || at.Height != s.Replica.History.Height(s.Replica.Device()) {
 		t.Errorf("looked through up to %+v, %v", at, err)
 	}
-	head, _ := s.History.Head(s.Device())
-	entries, err := s.Index.Objects(ident.SumRaw([]byte(text(0))))
+	head, _ := s.Replica.History.Head(s.Replica.Device())
+	entries, err := s.Replica.Index.Objects(ident.SumRaw([]byte(text(0))))
 	if err != nil || len(entries) != 1 || entries[0] == head.CID {
 		t.Errorf("the first object is in %v, %v", entries, err)
 	}
 	s.Close()
-	if err := os.Remove(filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db")); err != nil {
+	if err := os.Remove(filepath.Join(m.home.Cache, s.Replica.Vault().Hex(), "index.db")); err != nil {
 		t.Fatal(err)
 	}
 	s = m.begin(t)

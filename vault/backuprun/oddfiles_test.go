@@ -44,8 +44,8 @@ func TestOddFiles(t *testing.T) {
 			}
 		},
 		func() { inWay(heads) },
-		func() { inWay(filepath.Join(m.home.CacheDir(s.Vault()), "index.db")) },
-		func() { inWay(filepath.Join(m.home.CacheDir(s.Vault()), history.SummaryName)) },
+		func() { inWay(filepath.Join(m.home.CacheDir(s.Replica.Vault()), "index.db")) },
+		func() { inWay(filepath.Join(m.home.CacheDir(s.Replica.Vault()), history.SummaryName)) },
 	} {
 		spoil()
 		s := m.begin(t)
@@ -83,21 +83,21 @@ func TestNewKeyIsNotLost(t *testing.T) {
 		return s
 	}
 	s = open()
-	if err := s.Host.Start(t.Context()); err != nil {
+	if err := s.Replica.Host.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	answers, _, err := s.AskHeads(t.Context())
+	answers, _, err := s.Replica.AskHeads(t.Context())
 	if err == nil {
-		_, err = s.Pull(t.Context(), answers)
+		_, err = s.Replica.Pull(t.Context(), answers)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.History.Unwritten = history.SummaryEvery // it has been away for a while
+	s.Replica.History.Unwritten = history.SummaryEvery // it has been away for a while
 	s.Close()
 	s = open()
 	defer s.Close()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{}); err != nil || len(all) != 1 || !all[0].Open {

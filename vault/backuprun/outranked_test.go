@@ -19,23 +19,23 @@ import (
 // certifiedLater returns the link of an entry that members certify at a later attempt. No member gets it.
 func certifiedLater(t *testing.T, s *vault.Session, members []ledger.Member, attempt int64, signed ident.Signed, body []byte) []byte {
 	t.Helper()
-	at := ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: s.Device(), Height: 1, Attempt: attempt}
-	question, err := ledger.SignAttempt(s.Profile.Device, ledger.Attempt{Place: at})
+	at := ledger.Place{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Lane: s.Replica.Device(), Height: 1, Attempt: attempt}
+	question, err := ledger.SignAttempt(s.Replica.Profile.Device, ledger.Attempt{Place: at})
 	must(t, err)
 	var reports, votes []ident.Signed
 	for _, m := range members {
-		report, err := s.Member(m).Report(t.Context(), s.Vault(), question)
+		report, err := s.Replica.Member(m).Report(t.Context(), s.Replica.Vault(), question)
 		must(t, err)
 		reports = append(reports, report)
 	}
-	proposal, err := ledger.SignProposal(s.Profile.Device, ledger.Proposal{Place: at, Entry: signed.CID(), Reports: reports})
+	proposal, err := ledger.SignProposal(s.Replica.Profile.Device, ledger.Proposal{Place: at, Entry: signed.CID(), Reports: reports})
 	must(t, err)
 	for _, m := range members {
-		vote, err := s.AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
+		vote, err := s.Replica.AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
 		must(t, err)
 		votes = append(votes, vote)
 	}
-	cert, err := ledger.NewCertificate(votes, s.Charter())
+	cert, err := ledger.NewCertificate(votes, s.Replica.Charter())
 	must(t, err)
 	link, err := ledger.Link{V: 1, Entry: signed, Cert: cert}.Encode()
 	must(t, err)
@@ -51,14 +51,14 @@ func TestRivalOfAHigherAttemptHidesNothing(t *testing.T) {
 	var kit local.Kit
 	m := newMachine(t, func(k local.Kit) error { kit = k; return nil })
 	s := m.begin(t)
-	members, lane := s.Charter().Members, s.Device()
+	members, lane := s.Replica.Charter().Members, s.Replica.Device()
 	first, body := m.prepareEntry(t, s, "first")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, first, body), s.Charter())
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, first, body), s.Replica.Charter())
 	must(t, err)
 	lost, lostBody := m.secondEntry(t, s, "lost")
 	link := certifiedLater(t, s, members[1:], 1, lost, lostBody)
-	must(t, s.DropDraft(lane))
-	_, err = s.Member(members[0]).Certify(t.Context(), s.Vault(), cert)
+	must(t, s.Replica.DropDraft(lane))
+	_, err = s.Replica.Member(members[0]).Certify(t.Context(), s.Replica.Vault(), cert)
 	must(t, err)
 	s.Close()
 	s = m.begin(t)
@@ -81,7 +81,7 @@ func TestRivalOfAHigherAttemptHidesNothing(t *testing.T) {
 		must(t, err)
 		_, err = s.Charters.Change(t.Context(), kit.Entropy, charters.Change{Renew: true})
 		must(t, err)
-		liar, _ = s.Charter().Member(liar.Operator)
+		liar, _ = s.Replica.Charter().Member(liar.Operator)
 		s.Close()
 	}
 	reader, err := vault.Open(t.Context(), local.Home{Dir: m.home.Dir, Cache: t.TempDir()}, "shop", m.opts)
@@ -97,8 +97,8 @@ func TestRivalOfAHigherAttemptHidesNothing(t *testing.T) {
 		}
 		return staleMember{falseMember{Member: truth, key: key, heads: heads}, lane, link}
 	})
-	st, err := reader.Sync(t.Context())
-	if head, _ := reader.History.Head(lane); err != nil || head.CID != r.Final.Link.CID || st.Freshness != ledger.FreshProven {
+	st, err := reader.Replica.Sync(t.Context())
+	if head, _ := reader.Replica.History.Head(lane); err != nil || head.CID != r.Final.Link.CID || st.Freshness != ledger.FreshProven {
 		t.Errorf("the head is at height %d, want 2; %+v, %v", head.Entry.Height, st, err)
 	}
 }

@@ -34,7 +34,7 @@ func (o *ownerMachine) rivalsOf(s *vault.Session, n int64, entry func(attempt in
 	for attempt := int64(1); attempt <= n; attempt++ {
 		kind, body, err := entry(attempt)
 		must(t, err)
-		signed, err := s.Sign(key, ledger.Entry{Kind: kind}, body)
+		signed, err := s.Replica.Sign(key, ledger.Entry{Kind: kind}, body)
 		must(t, err)
 		e, err := ledger.VerifyEntry(signed)
 		must(t, err)
@@ -44,8 +44,8 @@ func (o *ownerMachine) rivalsOf(s *vault.Session, n int64, entry func(attempt in
 		must(t, err)
 		h = append(h, rival{link: link, body: body})
 	}
-	for _, m := range s.Charter().Members {
-		must(t, s.Member(m).Adopt(t.Context(), s.Vault(), h[0].link, h[0].body))
+	for _, m := range s.Replica.Charter().Members {
+		must(t, s.Replica.Member(m).Adopt(t.Context(), s.Replica.Vault(), h[0].link, h[0].body))
 	}
 	return h, lastCert
 }
@@ -90,11 +90,11 @@ func TestRivalsInTheOwnersLaneBlockNothing(t *testing.T) {
 			o.joinAs(t, o.kit.Entropy, "stolen", ledger.Append)
 			s := o.begin(t)
 			h, cert := o.ownerRivals(s, 7)
-			height := s.History.Height(s.Charter().Owner) + 1
+			height := s.Replica.History.Height(s.Replica.Charter().Owner) + 1
 			s.Close()
 			s = o.open()
 			defer s.Close()
-			members := s.Charter().Members
+			members := s.Replica.Charter().Members
 			o.meetsAll(t, s, members, func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 				given := outbid{truth, h, new(atomic.Int64)}
 				switch {
@@ -127,7 +127,7 @@ func TestRivalEnrolmentBlocksNoRevocation(t *testing.T) {
 	o := newOwnerMachine(t, 4)
 	o.joinAs(t, o.kit.Entropy, "stolen", ledger.Append)
 	s := o.begin(t)
-	g := s.History.Grants[s.Device()]
+	g := s.Replica.History.Grants[s.Replica.Device()]
 	g.Device, g.Name = ledgertest.Key("rival").Public(), "rival"
 	grant, err := ledger.SignGrant(o.kit.Entropy.OwnerKey(), g)
 	must(t, err)
@@ -139,11 +139,11 @@ func TestRivalEnrolmentBlocksNoRevocation(t *testing.T) {
 		body, err := ledger.EnrolBody{Grant: grant}.Encode()
 		return ledger.KindEnrol, body, err
 	})
-	height := s.History.Height(s.Charter().Owner) + 1
+	height := s.Replica.History.Height(s.Replica.Charter().Owner) + 1
 	s.Close()
 	s = o.open()
 	defer s.Close()
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	o.meetsAll(t, s, members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		if i == 0 {
 			return reportsRival{hidesEntry{truth, key, members[0].Operator, cert, nil}, height}
@@ -160,18 +160,18 @@ func TestReportedRivalBlocksNoBackup(t *testing.T) {
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	var h hoard
 	for attempt := int64(1); attempt <= 3; attempt++ {
 		signed, body := m.secondEntry(t, s, fmt.Sprint(attempt))
 		h = append(h, rival{link: certifiedLater(t, s, members, attempt, signed, body), body: body})
 	}
 	for _, member := range members {
-		must(t, s.Member(member).Adopt(t.Context(), s.Vault(), h[0].link, h[0].body))
+		must(t, s.Replica.Member(member).Adopt(t.Context(), s.Replica.Vault(), h[0].link, h[0].body))
 	}
 	hidden, err := ledger.ParseLink(h[2].link)
 	must(t, err)
-	must(t, s.DropDraft(s.Device()))
+	must(t, s.Replica.DropDraft(s.Replica.Device()))
 	s.Close()
 	run := func() error {
 		s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
@@ -211,7 +211,7 @@ func TestRivalsInTheOwnersLaneBlockNoRescue(t *testing.T) {
 			o := newOwnerMachine(t, 4)
 			s := o.begin(t)
 			h, _ := o.ownerRivals(s, 14)
-			members := s.Charter().Members
+			members := s.Replica.Charter().Members
 			s.Close()
 			o.loseVotes(2)
 			s = o.open()

@@ -31,17 +31,17 @@ func TestOnlyWantedPartsAreRead(t *testing.T) {
 	s.Close()
 	m.home.Cache = filepath.Join(t.TempDir(), "other")
 	s = m.begin(t)
-	links := s.History.Lanes[s.Device()]
-	s.FetchBodies(t.Context(), links)
+	links := s.Replica.History.Lanes[s.Replica.Device()]
+	s.Replica.FetchBodies(t.Context(), links)
 	for _, l := range links {
-		if _, ok := s.History.CachedBody(l); !ok && l.Entry.Kind == ledger.KindSnapshot {
+		if _, ok := s.Replica.History.CachedBody(l); !ok && l.Entry.Kind == ledger.KindSnapshot {
 			t.Errorf("the body of entry %d was not fetched", l.Entry.Height)
 		}
 	}
 	for i := range streams {
 		wantFile(t, s, ids[i], fmt.Sprint("/", i), bytesOf(uint64(i), 1000))
 		for at, l := range links {
-			if done, err := s.Index.Done(l.CID); err != nil || done != (at <= i) {
+			if done, err := s.Replica.Index.Done(l.CID); err != nil || done != (at <= i) {
 				t.Errorf("after %d snapshots the part of entry %d is there: %v, %v", i+1, at+1, done, err)
 			}
 		}

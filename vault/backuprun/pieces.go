@@ -61,7 +61,7 @@ func (s session) beginSplitting(sub *subject) *splitting {
 		return nil
 	}
 	source := sub.source()
-	path := filepath.Join(s.History.Dir, piecesFolder, hex.EncodeToString(source[:]))
+	path := filepath.Join(s.Replica.History.Dir, piecesFolder, hex.EncodeToString(source[:]))
 	p, _ := local.ReadLimited(path, pieces.MaxNote) // a note that is missing or damaged costs one whole backup
 	note, _ := pieces.ParseNote(p)
 	return &splitting{mode: mode, path: path, run: pieces.Begin(mode, note)}

@@ -90,12 +90,12 @@ func (f *forger) Finish(ctx context.Context, sealed []byte) (object.Commit, erro
 	last := &done.Segments[len(done.Segments)-1]
 	last.CID, last.Descriptor = id, descriptor
 	for i, node := range last.Nodes {
-		if err := f.s.Holder(node).Put(ctx, f.c.entries.open.nonce, i, descriptor, rows[i]); err != nil {
+		if err := f.s.Replica.Holder(node).Put(ctx, f.c.entries.open.nonce, i, descriptor, rows[i]); err != nil {
 			return done, err
 		}
 	}
 	for node := range done.Receipts {
-		if done.Receipts[node], err = f.s.Holder(node).Receipt(ctx, f.c.entries.open.nonce, held(done.Segments, node)); err != nil {
+		if done.Receipts[node], err = f.s.Replica.Holder(node).Receipt(ctx, f.c.entries.open.nonce, held(done.Segments, node)); err != nil {
 			return done, err
 		}
 	}
@@ -119,7 +119,7 @@ func forge(t *testing.T, x seal.Index, want []seal.Row) seal.Index {
 // meta makes A || B || C || trailer, with an empty A.
 func (f *forger) meta(x seal.Index, sealed []byte) []byte {
 	f.t.Helper()
-	recipient, err := seal.ParseRecipient(f.s.Charter().Recipient)
+	recipient, err := seal.ParseRecipient(f.s.Replica.Charter().Recipient)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func (f *forger) meta(x seal.Index, sealed []byte) []byte {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	b, err := seal.SealBytes(plain, recipient, f.s.Profile.Index.Recipient())
+	b, err := seal.SealBytes(plain, recipient, f.s.Replica.Profile.Index.Recipient())
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func (f *forger) meta(x seal.Index, sealed []byte) []byte {
 // rows codes a segment.
 func (f *forger) rows(sealed []byte) (ident.CID, []byte, [][]byte) {
 	f.t.Helper()
-	code := f.s.Charter().Coded()
+	code := f.s.Replica.Charter().Coded()
 	coder, err := erasure.NewCoder(code)
 	if err != nil {
 		f.t.Fatal(err)
@@ -232,11 +232,11 @@ func commitClaims(t *testing.T, s *vault.Session, garbage []byte, claim func(sea
 	if err != nil {
 		t.Fatal(err)
 	}
-	final, err := c.session.Append(t.Context(), s.Profile.Device, p.entry, p.encoded)
+	final, err := c.session.Replica.Append(t.Context(), s.Replica.Profile.Device, p.entry, p.encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Flush()
+	s.Replica.Flush()
 	return final.Link
 }
 
@@ -252,7 +252,7 @@ func bytesOf(seed uint64, n int) []byte {
 // wholeChunks returns data that the vault cuts into n chunks. No fixed size does: the cuts depend on its random key.
 func wholeChunks(t *testing.T, s *vault.Session, seed byte, n int) (data []byte) {
 	t.Helper()
-	c := chunker.New(s.Profile.Keys.Chunker)
+	c := chunker.New(s.Replica.Profile.Keys.Chunker)
 	c.Reset(rand.NewChaCha8([32]byte{seed}))
 	for range n {
 		chunk, err := c.Next()
@@ -392,7 +392,7 @@ func TestCopiedKeysPoisonNoLaterBackup(t *testing.T) {
 				x.Chunks = append(x.Chunks, seal.IndexChunk{Row: seal.Row{ID: name.ID, Kind: name.Kind, Offset: uint32(i), Stored: 1, Plain: 1}})
 			}
 			if inOwn {
-				n, err := segments.OfLane(t.Context(), thief.Replica, thief.Device(), last.Final.Link.Entry.Height)
+				n, err := segments.OfLane(t.Context(), thief.Replica, thief.Replica.Device(), last.Final.Link.Entry.Height)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -436,7 +436,7 @@ func TestFalseClaimsHideNoLaterSnapshot(t *testing.T) {
 	}
 	thief := copied.begin(t)
 	var err error
-	if thief.Profile.Index, err = (seal.Entropy{1}).Identity(make([]byte, 32), 1); err != nil {
+	if thief.Replica.Profile.Index, err = (seal.Entropy{1}).Identity(make([]byte, 32), 1); err != nil {
 		t.Fatal(err)
 	}
 	commitClaims(t, thief, bytesOf(99, 64<<10), crowding(names))
@@ -490,7 +490,7 @@ func checkDump(t *testing.T, m interrupted, r Result, data []byte) {
 func checkLoaded(ctx context.Context, s *vault.Session, lane ident.PublicKey) error {
 	r := s.Content.Reader(nil)
 	defer r.Close()
-	_, missing, err := s.Content.LoadIndex(ctx, r, lane, s.History.Height(lane))
+	_, missing, err := s.Content.LoadIndex(ctx, r, lane, s.Replica.History.Height(lane))
 	return errors.Join(missing, err)
 }
 
@@ -502,11 +502,11 @@ func checkRestored(t *testing.T, m interrupted, want Result, data []byte) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	// The newest claim is tried first: the forged ones come last.
-	for _, lane := range append([]ident.PublicKey{want.Final.Link.Entry.Lane}, s.DeviceLanes()...) {
+	for _, lane := range append([]ident.PublicKey{want.Final.Link.Entry.Lane}, s.Replica.DeviceLanes()...) {
 		if err := checkLoaded(t.Context(), s, lane); err != nil {
 			t.Fatal(err)
 		}

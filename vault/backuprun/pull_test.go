@@ -48,7 +48,7 @@ func TestInventedHeadsHideNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		reader.meets(t, s, s.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+		reader.meets(t, s, s.Replica.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 			return falseMember{
 				Member: truth, key: key,
 				heads: func(h *ledger.Heads) {
@@ -60,7 +60,7 @@ func TestInventedHeadsHideNothing(t *testing.T) {
 				links: func([][]byte) [][]byte { return nil },
 			}
 		})
-		st, err := s.Sync(t.Context())
+		st, err := s.Replica.Sync(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,10 +118,10 @@ func TestTarryingMember(t *testing.T) {
 	}
 	defer s.Close()
 	var links, bodies, given atomic.Int32
-	m.meets(t, s, s.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+	m.meets(t, s, s.Replica.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		return tarrying{falseMember{Member: truth, key: key}, &links, &bodies, &given}
 	})
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{}); err != nil || len(all) != snapshots {
@@ -132,17 +132,17 @@ func TestTarryingMember(t *testing.T) {
 	}
 
 	// It says that it has nothing, and another one lacks the newest entry.
-	answers, _, err := s.AskHeads(t.Context())
+	answers, _, err := s.Replica.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	answers[0].Value.Lanes = nil
 	for i, l := range answers[1].Value.Lanes {
-		if l.Lane == s.Device() {
-			answers[1].Value.Lanes[i].Height, answers[1].Value.Lanes[i].Entry = l.Height-1, s.History.Lanes[l.Lane][l.Height-2].CID
+		if l.Lane == s.Replica.Device() {
+			answers[1].Value.Lanes[i].Height, answers[1].Value.Lanes[i].Entry = l.Height-1, s.Replica.History.Lanes[l.Lane][l.Height-2].CID
 		}
 	}
-	s.Spread(t.Context(), answers)
+	s.Replica.Spread(t.Context(), answers)
 	if given.Load() != 0 {
 		t.Errorf("it was given %d entries that others have", given.Load())
 	}
@@ -166,7 +166,7 @@ func TestLiarAndSlowMemberStopNoBackup(t *testing.T) {
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
-	m.meetsAll(t, s, s.Charter().Members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+	m.meetsAll(t, s, s.Replica.Charter().Members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		if i == 1 {
 			return lateHeads{truth}
 		}
@@ -176,7 +176,7 @@ func TestLiarAndSlowMemberStopNoBackup(t *testing.T) {
 			}
 		}}
 	})
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Run(t.Context(), s, Backup{Name: "a", Stream: bytes.NewReader(bytesOf(1, 3000)), Program: "test"}); err != nil {

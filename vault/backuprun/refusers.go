@@ -28,7 +28,7 @@ type refusers struct {
 const refusersName = "refusers"
 
 func (s session) refusers() object.Refusals {
-	r := &refusers{path: filepath.Join(s.Home.CacheDir(s.Vault()), refusersName), nodes: map[string]int{}}
+	r := &refusers{path: filepath.Join(s.Replica.Home.CacheDir(s.Vault()), refusersName), nodes: map[string]int{}}
 	text, _ := linkguard.ReadFile(r.path) // a cache
 	for line := range strings.Lines(string(text)) {
 		node, size, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -67,7 +67,7 @@ func (r *refusers) Note(node ident.PublicKey, size int, refuses bool) {
 
 // claimedOperator returns the name in a node's certificate, or "". It may run beside the session.
 func (s session) claimedOperator(node ident.PublicKey) string {
-	for _, n := range s.Host.Known() {
+	for _, n := range s.Replica.Host.Known() {
 		if n.Certificate.Node == node {
 			return n.Certificate.Name
 		}

@@ -23,18 +23,18 @@ import (
 // ownersEntry signs the next entry of the owner's lane, and has all members vote for it.
 func ownersEntry(t *testing.T, s *vault.Session, owner ident.PrivateKey, kind ledger.Kind, body []byte, p ledger.Proposal) ledger.Link {
 	t.Helper()
-	signed, err := s.Sign(owner, ledger.Entry{Kind: kind}, body)
+	signed, err := s.Replica.Sign(owner, ledger.Entry{Kind: kind}, body)
 	must(t, err)
 	p.Entry = signed.CID()
 	proposal, err := ledger.SignProposal(owner, p)
 	must(t, err)
 	var votes []ident.Signed
-	for _, m := range s.Charter().Members {
-		vote, err := s.Member(m).Propose(t.Context(), s.Vault(), proposal, signed, body)
+	for _, m := range s.Replica.Charter().Members {
+		vote, err := s.Replica.Member(m).Propose(t.Context(), s.Replica.Vault(), proposal, signed, body)
 		must(t, err)
 		votes = append(votes, vote)
 	}
-	cert, err := ledger.NewCertificate(votes, s.Charter())
+	cert, err := ledger.NewCertificate(votes, s.Replica.Charter())
 	must(t, err)
 	return ledger.Link{Entry: signed, Cert: cert, Body: body}
 }
@@ -48,35 +48,35 @@ func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 	m := newMachine(t, func(k local.Kit) error { kit = k; return nil })
 	backup := func(s *vault.Session) string {
 		t.Helper()
-		r, err := Run(t.Context(), s, Backup{Name: "f", Stream: strings.NewReader(s.Device().String()), Program: "test"})
+		r, err := Run(t.Context(), s, Backup{Name: "f", Stream: strings.NewReader(s.Replica.Device().String()), Program: "test"})
 		must(t, err)
 		return r.ID()
 	}
 	s := m.begin(t)
 	honest := backup(s)
 
-	owner, members, profile := kit.Entropy.OwnerKey(), s.Charter().Members, s.Profile
+	owner, members, profile := kit.Entropy.OwnerKey(), s.Replica.Charter().Members, s.Replica.Profile
 	profile.Device = ledgertest.Key("thief")
-	grant := s.History.Grants[s.Device()]
+	grant := s.Replica.History.Grants[s.Replica.Device()]
 	grant.Device = profile.Device.Public()
 	var err error
 	profile.Grant, err = ledger.SignGrant(owner, grant)
 	must(t, err)
 	enrol, err := ledger.EnrolBody{Grant: profile.Grant}.Encode()
 	must(t, err)
-	p := ledger.Proposal{Place: ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: owner.Public(), Height: s.History.Height(owner.Public()) + 1}}
+	p := ledger.Proposal{Place: ledger.Place{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Lane: owner.Public(), Height: s.Replica.History.Height(owner.Public()) + 1}}
 	enrolment := ownersEntry(t, s, owner, ledger.KindEnrol, enrol, p)
 	p.Attempt = 1
 	attempt, err := ledger.SignAttempt(owner, ledger.Attempt{Place: p.Place})
 	must(t, err)
 	var reports []ident.Signed
 	for _, member := range members {
-		report, err := s.Member(member).Report(t.Context(), s.Vault(), attempt)
+		report, err := s.Replica.Member(member).Report(t.Context(), s.Replica.Vault(), attempt)
 		must(t, err)
 		reports = append(reports, report)
 	}
 	for _, member := range members {
-		must(t, s.Adopt(t.Context(), member, enrolment))
+		must(t, s.Replica.Adopt(t.Context(), member, enrolment))
 	}
 	thief := m
 	thief.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
@@ -85,10 +85,10 @@ func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 	stray := backup(thief.begin(t))
 	revoke, err := ledger.RevokeBody{Device: ledgertest.Key("another").Public()}.Encode()
 	must(t, err)
-	p.Reports = reports[:s.Charter().Quorum()]
+	p.Reports = reports[:s.Replica.Charter().Quorum()]
 	revocation := ownersEntry(t, s, owner, ledger.KindRevoke, revoke, p)
 	for _, member := range members {
-		_, err := s.Member(member).Certify(t.Context(), s.Vault(), revocation.Cert)
+		_, err := s.Replica.Member(member).Certify(t.Context(), s.Replica.Vault(), revocation.Cert)
 		must(t, err)
 	}
 	s.Close()
@@ -97,7 +97,7 @@ func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 	s, err = vault.Open(t.Context(), m.home, "shop", m.opts)
 	must(t, err)
 	defer s.Close()
-	if st, err := s.Sync(t.Context()); err != nil || st.Freshness != ledger.FreshProven {
+	if st, err := s.Replica.Sync(t.Context()); err != nil || st.Freshness != ledger.FreshProven {
 		t.Errorf("sync: %+v, %v", st, err)
 	}
 	if snap, err := s.Catalog.Resolve(t.Context(), catalog.Latest, catalog.Filter{}); err != nil || snap.ID() != honest {
@@ -124,7 +124,7 @@ func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 	if after := amiss(); before != 1 || after != 0 {
 		t.Errorf("%d snapshots fail a check before the revocation, %d after it", before, after)
 	}
-	if _, err := s.History.FindDevice(owner.Public().String()); err == nil {
+	if _, err := s.Replica.History.FindDevice(owner.Public().String()); err == nil {
 		t.Error("the owner's lane passes for a device")
 	}
 	backup(s)

@@ -44,14 +44,14 @@ func TestFirstSyncEndsAtTheFinalHead(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	lost, body := m.prepareEntry(t, s, "lost")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, lost, body), s.Charter())
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, lost, body), s.Replica.Charter())
 	must(t, err)
 	link, err := ledger.Link{V: 1, Entry: lost, Cert: cert}.Encode()
 	must(t, err)
 	final, body := m.secondEntry(t, s, "final")
-	_, err = s.Offer(t.Context(), s.Profile.Device, final, body)
+	_, err = s.Replica.Offer(t.Context(), s.Replica.Profile.Device, final, body)
 	must(t, err)
-	lane, members := s.Device(), s.Charter().Members
+	lane, members := s.Replica.Device(), s.Replica.Charter().Members
 	s.Close()
 	for round, member := range []ledger.Member{members[0], members[3], members[0]} {
 		uncached := round == 2
@@ -60,7 +60,7 @@ func TestFirstSyncEndsAtTheFinalHead(t *testing.T) {
 		defer reader.Close()
 		must(t, os.RemoveAll(filepath.Join(m.home.VaultDir("shop"), replica.RememberedName)))
 		if uncached {
-			reader.History.Dir = os.DevNull
+			reader.Replica.History.Dir = os.DevNull
 		}
 		m.meets(t, reader, member, func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 			heads := func(h *ledger.Heads) {
@@ -76,8 +76,8 @@ func TestFirstSyncEndsAtTheFinalHead(t *testing.T) {
 			}
 			return stale
 		})
-		st, err := reader.Sync(t.Context())
-		if head, _ := reader.History.Head(lane); err != nil || head.CID != final.CID() || st.Freshness != ledger.FreshProven {
+		st, err := reader.Replica.Sync(t.Context())
+		if head, _ := reader.Replica.History.Head(lane); err != nil || head.CID != final.CID() || st.Freshness != ledger.FreshProven {
 			t.Errorf("%s is stale: the head is %.8s, want %.8s; %v, %v", member.Name, head.CID.Hex(), final.CID().Hex(), st.Freshness, err)
 		}
 	}
@@ -106,13 +106,13 @@ func TestEntryOfAnotherLaneIsNoFork(t *testing.T) {
 	s := m.begin(t)
 	r, err := Run(t.Context(), s, Backup{Name: "f", Stream: strings.NewReader("one"), Program: "test"})
 	must(t, err)
-	s.Flush()
-	link, owner := s.History.CachedLink(s.Device(), 1), s.Charter().Owner
+	s.Replica.Flush()
+	link, owner := s.Replica.History.CachedLink(s.Replica.Device(), 1), s.Replica.Charter().Owner
 	s.Close()
 	s, err = vault.Open(t.Context(), m.home, "shop", m.opts)
 	must(t, err)
 	defer s.Close()
-	m.meets(t, s, s.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+	m.meets(t, s, s.Replica.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		heads := func(h *ledger.Heads) {
 			for i := range h.Lanes {
 				h.Lanes[i].Entry = r.Final.Link.CID
@@ -120,7 +120,7 @@ func TestEntryOfAnotherLaneIsNoFork(t *testing.T) {
 		}
 		return staleMember{falseMember{Member: truth, key: key, heads: heads}, owner, link}
 	})
-	if st, err := s.Sync(t.Context()); err != nil || st.Freshness != ledger.FreshProven {
+	if st, err := s.Replica.Sync(t.Context()); err != nil || st.Freshness != ledger.FreshProven {
 		t.Errorf("%v, %v", st.Freshness, err)
 	}
 }

@@ -24,8 +24,8 @@ import (
 
 // nextPlace returns the place above the head of the owner's lane, at attempt 0.
 func nextPlace(s *vault.Session) ledger.Place {
-	owner := s.Charter().Owner
-	return ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: owner, Height: s.History.Height(owner) + 1}
+	owner := s.Replica.Charter().Owner
+	return ledger.Place{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Lane: owner, Height: s.Replica.History.Height(owner) + 1}
 }
 
 // laterAttempt returns a proposal at the attempt after a place's, with the reports of a quorum.
@@ -35,8 +35,8 @@ func laterAttempt(t *testing.T, s *vault.Session, owner ident.PrivateKey, at led
 	attempt, err := ledger.SignAttempt(owner, ledger.Attempt{Place: at})
 	must(t, err)
 	p := ledger.Proposal{Place: at}
-	for _, m := range s.Charter().Members[:s.Charter().Quorum()] {
-		report, err := s.Member(m).Report(t.Context(), s.Vault(), attempt)
+	for _, m := range s.Replica.Charter().Members[:s.Replica.Charter().Quorum()] {
+		report, err := s.Replica.Member(m).Report(t.Context(), s.Replica.Vault(), attempt)
 		must(t, err)
 		p.Reports = append(p.Reports, report)
 	}
@@ -47,7 +47,7 @@ func laterAttempt(t *testing.T, s *vault.Session, owner ident.PrivateKey, at led
 func acknowledge(t *testing.T, s *vault.Session, members []ledger.Member, l ledger.Link) (acks []ident.Signed) {
 	t.Helper()
 	for _, m := range members {
-		ack, err := s.Member(m).Certify(t.Context(), s.Vault(), l.Cert)
+		ack, err := s.Replica.Member(m).Certify(t.Context(), s.Replica.Vault(), l.Cert)
 		must(t, err)
 		acks = append(acks, ack)
 	}
@@ -69,15 +69,15 @@ func TestReplacedEnrolmentGivesNoKeys(t *testing.T) {
 	request, err := devices.ReadRequest(file)
 	must(t, err)
 
-	owner, members, foreign := kit.Entropy.OwnerKey(), s.Charter().Members, kit.Entropy
+	owner, members, foreign := kit.Entropy.OwnerKey(), s.Replica.Charter().Members, kit.Entropy
 	foreign[0]++
-	g := s.History.Grants[s.Device()]
+	g := s.Replica.History.Grants[s.Replica.Device()]
 	g.Device, g.Index, g.Rights = request.Device, request.Index, ledger.Append
 	grant, err := ledger.SignGrant(owner, g)
 	must(t, err)
 	var bodies [2][]byte
 	for i, k := range []local.Kit{{Entropy: foreign}, kit} {
-		sealed, err := local.SealKeys(k.Entropy, s.Chain().Since(s.Vault()), g.Rights, g.Index)
+		sealed, err := local.SealKeys(k.Entropy, s.Replica.Chain().Since(s.Replica.Vault()), g.Rights, g.Index)
 		must(t, err)
 		bodies[i], err = ledger.EnrolBody{Grant: grant, Sealed: sealed}.Encode()
 		must(t, err)
@@ -85,7 +85,7 @@ func TestReplacedEnrolmentGivesNoKeys(t *testing.T) {
 	thiefs := ownersEntry(t, s, owner, ledger.KindEnrol, bodies[0], ledger.Proposal{Place: nextPlace(s)})
 	owners := ownersEntry(t, s, owner, ledger.KindEnrol, bodies[1], laterAttempt(t, s, owner, nextPlace(s)))
 	acknowledge(t, s, members[1:], owners)
-	text, err = devices.Invite{Name: "shop", Charter: s.Profile.Charter, Grant: grant, Bootstrap: s.Profile.Bootstrap}.Text()
+	text, err = devices.Invite{Name: "shop", Charter: s.Replica.Profile.Charter, Grant: grant, Bootstrap: s.Replica.Profile.Bootstrap}.Text()
 	must(t, err)
 	must(t, os.WriteFile(file, text, 0o600))
 	invite, err := devices.ReadInvite(file)
@@ -96,7 +96,7 @@ func TestReplacedEnrolmentGivesNoKeys(t *testing.T) {
 		_, err := m.net.Break(t.Context(), testnet.Kill, node(member))
 		must(t, err)
 	}
-	must(t, s.Adopt(t.Context(), members[0], thiefs))
+	must(t, s.Replica.Adopt(t.Context(), members[0], thiefs))
 	s.Close()
 	join := devices.JoinOptions{Invite: invite, Options: m.opts}
 	_, early := devices.Join(t.Context(), host.home, join)
@@ -127,20 +127,20 @@ func TestLaterEntrySettlesTheHead(t *testing.T) {
 	var kit local.Kit
 	m := newMachine(t, func(k local.Kit) error { kit = k; return nil })
 	s := m.begin(t)
-	owner, members := kit.Entropy.OwnerKey(), s.Charter().Members
+	owner, members := kit.Entropy.OwnerKey(), s.Replica.Charter().Members
 	revoke := func(name string, p ledger.Proposal) ledger.Link {
 		body, err := ledger.RevokeBody{Device: ledgertest.Key(name).Public()}.Encode()
 		must(t, err)
 		return ownersEntry(t, s, owner, ledger.KindRevoke, body, p)
 	}
-	now := s.Options.Now()
-	s.Options.Now = func() time.Time { return now } // so that an entry can be made twice
+	now := s.Replica.Options.Now()
+	s.Replica.Options.Now = func() time.Time { return now } // so that an entry can be made twice
 	first := revoke("final", ledger.Proposal{Place: nextPlace(s)})
 	p := laterAttempt(t, s, owner, nextPlace(s))
 	between := revoke("replaced", p)
 	again := revoke("final", laterAttempt(t, s, owner, p.Place))
 	acks := acknowledge(t, s, members[1:], again)
-	must(t, s.Adopt(t.Context(), members[0], first))
+	must(t, s.Replica.Adopt(t.Context(), members[0], first))
 
 	// What the reader keeps of the entry that a liar shows it.
 	show := func(l ledger.Link) {
@@ -148,19 +148,19 @@ func TestLaterEntrySettlesTheHead(t *testing.T) {
 		must(t, err)
 		encoded, err := ledger.Link{Entry: l.Entry, Cert: l.Cert}.Encode()
 		must(t, err)
-		s.History.Cut(e.Lane, e.Height-1)
-		s.History.Add(history.Link{CID: e.CID(), Entry: e})
-		s.History.CacheLink(e, encoded)
+		s.Replica.History.Cut(e.Lane, e.Height-1)
+		s.Replica.History.Add(history.Link{CID: e.CID(), Entry: e})
+		s.Replica.History.CacheLink(e, encoded)
 	}
 	show(first)
 	next := revoke("next", ledger.Proposal{Place: nextPlace(s), Acks: acks})
 	acknowledge(t, s, members, next)
 	show(between)
 
-	answers, _, err := s.AskHeads(t.Context())
+	answers, _, err := s.Replica.AskHeads(t.Context())
 	must(t, err)
-	st, err := s.Pull(t.Context(), answers[:1])
-	if head, _ := s.History.Head(owner.Public()); err != nil || len(st.Unproved) > 0 || head.CID != next.Entry.CID() {
+	st, err := s.Replica.Pull(t.Context(), answers[:1])
+	if head, _ := s.Replica.History.Head(owner.Public()); err != nil || len(st.Unproved) > 0 || head.CID != next.Entry.CID() {
 		t.Errorf("the head is at height %d, not counted: %v, %v", head.Entry.Height, st.Unproved, err)
 	}
 }

@@ -30,7 +30,7 @@ func awaitRescue(t *testing.T) (o *ownerMachine, s *vault.Session, voter ledger.
 	if _, err := s.Charters.Change(t.Context(), o.kit.Entropy, charters.Change{Renew: true}); !errors.Is(err, charters.ErrWaits) {
 		t.Fatal(err)
 	}
-	for _, a := range s.Heard() {
+	for _, a := range s.Replica.Heard() {
 		if a.Err == nil {
 			voter = a.Member
 		}
@@ -125,9 +125,9 @@ func TestRescueDespiteAMisdatedLoss(t *testing.T) {
 	o := newOwnerMachine(t, 8)
 	o.loseVotes(4)
 	s := o.open()
-	_, err := s.Sync(t.Context())
+	_, err := s.Replica.Sync(t.Context())
 	o.check(err)
-	liar, _ := s.Charter().Member(s.Voters().Lost[0].Operator)
+	liar, _ := s.Replica.Charter().Member(s.Replica.Voters().Lost[0].Operator)
 	var key ident.PrivateKey
 	for _, name := range o.net.Names() {
 		keys, err := identity.ReadKeys(o.net.NodeDir(name))

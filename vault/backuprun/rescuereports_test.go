@@ -36,7 +36,7 @@ func (o *ownerMachine) interruptRevocation() (ledger.Entry, []byte) {
 	defer s.Close()
 	body, err := ledger.RevokeBody{Device: ledgertest.Key("device").Public()}.Encode()
 	o.check(err)
-	signed, err := s.Sign(key, ledger.Entry{Kind: ledger.KindRevoke}, body)
+	signed, err := s.Replica.Sign(key, ledger.Entry{Kind: ledger.KindRevoke}, body)
 	o.check(err)
 	e, err := ledger.VerifyEntry(signed)
 	o.check(err)
@@ -68,16 +68,16 @@ func TestReportedEntryBlocksNoRescue(t *testing.T) {
 			e, cert := o.interruptRevocation()
 			o.loseVotes(3)
 			s := o.open()
-			_, err := s.Sync(t.Context())
+			_, err := s.Replica.Sync(t.Context())
 			must(t, err)
 			var lost []ident.PublicKey
-			for _, l := range s.Voters().Lost {
+			for _, l := range s.Replica.Voters().Lost {
 				lost = append(lost, l.Operator)
 			}
 			if !certified {
-				cert = votesOfTheRest(t, cert, s.Charter(), lost)
+				cert = votesOfTheRest(t, cert, s.Replica.Charter(), lost)
 			}
-			kept := s.Charter().Reaffirming(lost).Members
+			kept := s.Replica.Charter().Reaffirming(lost).Members
 			o.meetsAll(t, s, kept[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 				if i == 0 {
 					return reportsRival{hidesEntry{truth, key, kept[0].Operator, cert, nil}, e.Height}
@@ -85,7 +85,7 @@ func TestReportedEntryBlocksNoRescue(t *testing.T) {
 				return reportsLast{truth, new(sync.Map)}
 			})
 			o.renew(s)
-			if stays := s.History.Lanes[e.Lane][e.Height-1].CID == e.CID(); stays != certified {
+			if stays := s.Replica.History.Lanes[e.Lane][e.Height-1].CID == e.CID(); stays != certified {
 				t.Errorf("the interrupted entry is in the history: %v", stays)
 			}
 			storeText(t, o.begin(t), Backup{Name: "after"}, 1)

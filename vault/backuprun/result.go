@@ -35,9 +35,9 @@ func (r Result) Complete() bool { return r.Durability.Missing == 0 && r.Final.On
 
 // silentMembers names the members that did not answer at the start, or were passed over since.
 func (s session) silentMembers() []string {
-	names := s.StandingOf(s.Heard()).Silent
+	names := s.Replica.StandingOf(s.Replica.Heard()).Silent
 	for _, m := range s.Charter().Members {
-		if s.Stragglers.PassedOver(m.Node) && !slices.Contains(names, m.Name) {
+		if s.Replica.Stragglers.PassedOver(m.Node) && !slices.Contains(names, m.Name) {
 			names = append(names, m.Name)
 		}
 	}

@@ -144,11 +144,11 @@ func (m interrupted) storeSome(t *testing.T, s *vault.Session, text string) (*co
 
 func (m interrupted) keepDraft(t *testing.T, s *vault.Session, p prepared) (ident.Signed, []byte) {
 	t.Helper()
-	signed, err := s.Sign(s.Profile.Device, p.entry, p.encoded)
+	signed, err := s.Replica.Sign(s.Replica.Profile.Device, p.entry, p.encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: p.encoded}); err != nil {
+	if err := s.Replica.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: p.encoded}); err != nil {
 		t.Fatal(err)
 	}
 	return signed, p.encoded
@@ -157,7 +157,7 @@ func (m interrupted) keepDraft(t *testing.T, s *vault.Session, p prepared) (iden
 // voteOfSome has the first n members vote for an entry.
 func voteOfSome(t *testing.T, s *vault.Session, n int, signed ident.Signed, body []byte) (votes []ident.Signed) {
 	t.Helper()
-	return voteOf(t, s, s.Charter().Members[:n], signed, body)
+	return voteOf(t, s, s.Replica.Charter().Members[:n], signed, body)
 }
 
 // voteOf has some members vote for an entry.
@@ -167,13 +167,13 @@ func voteOf(t *testing.T, s *vault.Session, members []ledger.Member, signed iden
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: e.Lane, Height: e.Height}
-	proposal, err := ledger.SignProposal(s.Profile.Device, ledger.Proposal{Place: at, Entry: e.CID()})
+	at := ledger.Place{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Lane: e.Lane, Height: e.Height}
+	proposal, err := ledger.SignProposal(s.Replica.Profile.Device, ledger.Proposal{Place: at, Entry: e.CID()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range members {
-		vote, err := s.AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
+		vote, err := s.Replica.AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -187,11 +187,11 @@ func (m interrupted) wantHead(t *testing.T, entry ident.CID) {
 	t.Helper()
 	s := m.begin(t)
 	defer s.Close()
-	head, ok := s.History.Head(s.Device())
+	head, ok := s.Replica.History.Head(s.Replica.Device())
 	if !ok || head.CID != entry {
 		t.Fatalf("the interrupted entry is not the head: %v, %v", ok, head.CID)
 	}
-	if _, err := os.Stat(s.DraftPath(s.Device())); !os.IsNotExist(err) {
+	if _, err := os.Stat(s.Replica.DraftPath(s.Replica.Device())); !os.IsNotExist(err) {
 		t.Errorf("the draft is still there: %v", err)
 	}
 	r, err := Run(t.Context(), s, Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"})
@@ -234,7 +234,7 @@ func TestResumeLocked(t *testing.T) {
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "locked")
 	voteOfSome(t, s, 1, signed, body)
-	if err := s.DropDraft(s.Device()); err != nil {
+	if err := s.Replica.DropDraft(s.Replica.Device()); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
@@ -249,11 +249,11 @@ func TestResumeCertified(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "certified")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, signed, body), s.Charter())
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, signed, body), s.Replica.Charter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Member(s.Charter().Members[0]).Certify(t.Context(), s.Vault(), cert); err != nil {
+	if _, err := s.Replica.Member(s.Replica.Charter().Members[0]).Certify(t.Context(), s.Replica.Vault(), cert); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
@@ -261,20 +261,20 @@ func TestResumeCertified(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := reader.Sync(t.Context()); err != nil {
+	if _, err := reader.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	answers, _, err := reader.AskHeads(t.Context())
+	answers, _, err := reader.Replica.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	have := 0
 	for _, a := range answers {
-		if a.Value.Lane(reader.Device()).Height == 1 {
+		if a.Value.Lane(reader.Replica.Device()).Height == 1 {
 			have++
 		}
 	}
-	if have < reader.Charter().Quorum() {
+	if have < reader.Replica.Charter().Quorum() {
 		t.Errorf("%d members have the certificate after a reader has seen it", have)
 	}
 	reader.Close()
@@ -296,14 +296,14 @@ func TestCheckpointCrashes(t *testing.T) {
 		},
 		"locked": func(t *testing.T, s *vault.Session, signed ident.Signed, body []byte) {
 			voteOfSome(t, s, 1, signed, body)
-			if err := s.DropDraft(s.Device()); err != nil {
+			if err := s.Replica.DropDraft(s.Replica.Device()); err != nil {
 				t.Fatal(err)
 			}
 		},
 		"certified": func(t *testing.T, s *vault.Session, signed ident.Signed, body []byte) {
-			cert, err := ledger.NewCertificate(voteOfSome(t, s, s.Charter().Quorum(), signed, body), s.Charter())
+			cert, err := ledger.NewCertificate(voteOfSome(t, s, s.Replica.Charter().Quorum(), signed, body), s.Replica.Charter())
 			if err == nil {
-				_, err = s.Member(s.Charter().Members[0]).Certify(t.Context(), s.Vault(), cert)
+				_, err = s.Replica.Member(s.Replica.Charter().Members[0]).Certify(t.Context(), s.Replica.Vault(), cert)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -313,7 +313,7 @@ func TestCheckpointCrashes(t *testing.T) {
 		t.Run(step, func(t *testing.T) {
 			text := strings.Repeat("what is stored in step "+step+" ", 1000)
 			s := m.begin(t)
-			height := s.History.Height(s.Device())
+			height := s.Replica.History.Height(s.Replica.Device())
 			signed, body := m.prepareCheckpoint(t, s, text)
 			if m.height(t, s) != height {
 				t.Error("something is to be seen before anybody has voted")
@@ -339,13 +339,13 @@ func TestCheckpointCrashes(t *testing.T) {
 // height is what somebody else sees of a lane.
 func (m interrupted) height(t *testing.T, s *vault.Session) int64 {
 	t.Helper()
-	answers, _, err := s.AskHeads(t.Context())
+	answers, _, err := s.Replica.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	var most int64
 	for _, a := range answers {
-		most = max(most, a.Value.Lane(s.Device()).Height)
+		most = max(most, a.Value.Lane(s.Replica.Device()).Height)
 	}
 	return most
 }
@@ -394,10 +394,10 @@ func TestCheckpointAfterOutage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	replicatest.Alter(s.Replica, func(ch *ledger.Charter) { ch.Members = nil }) // nobody is asked
 	asked := 0
-	s.Options.Warn = func(text string) {
+	s.Replica.Options.Warn = func(text string) {
 		if asked++; asked == 1 {
 			replicatest.Alter(s.Replica, func(ch *ledger.Charter) { ch.Members = members })
 		}
@@ -435,7 +435,7 @@ func TestCheckpointWhileLineIsCut(t *testing.T) {
 	healed := make(chan struct{})
 	go func() {
 		defer close(healed)
-		for s.Line.Away() == 0 && work.Err() == nil {
+		for s.Replica.Line.Away() == 0 && work.Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
 		all(func(name string) error { _, err := m.net.Heal(t.Context(), name); return err })
@@ -468,7 +468,7 @@ func TestLineIsCutAtTheBeginning(t *testing.T) {
 	over, healed := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(healed)
-		for s.Line.Away() == 0 {
+		for s.Replica.Line.Away() == 0 {
 			select {
 			case <-over:
 				return
@@ -509,7 +509,7 @@ func TestDraftIsKeptWhileMembersAreAway(t *testing.T) {
 	if _, err := few.Begin(t.Context()); !errors.Is(err, poll.ErrNoQuorum) {
 		t.Errorf("two of four members: %v", err)
 	}
-	if _, err := os.Stat(few.DraftPath(few.Device())); err != nil {
+	if _, err := os.Stat(few.Replica.DraftPath(few.Replica.Device())); err != nil {
 		t.Error("the draft is gone:", err)
 	}
 	few.Close()
@@ -534,15 +534,15 @@ func TestHopelessDraft(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.Charter = ident.SumDagCBOR([]byte("another charter"))
-	if signed, err = ledger.SignEntry(s.Profile.Device, e); err != nil {
+	if signed, err = ledger.SignEntry(s.Replica.Profile.Device, e); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: body}); err != nil {
+	if err := s.Replica.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: body}); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
 	s = m.begin(t)
-	if _, err := os.Stat(s.DraftPath(s.Device())); !os.IsNotExist(err) {
+	if _, err := os.Stat(s.Replica.DraftPath(s.Replica.Device())); !os.IsNotExist(err) {
 		t.Errorf("the draft is still there: %v", err)
 	}
 	if _, err := Run(t.Context(), s, Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"}); err != nil {
@@ -554,7 +554,7 @@ func TestHopelessDraft(t *testing.T) {
 func DieVoted(t *testing.T, s *vault.Session, text string) ident.CID {
 	t.Helper()
 	signed, body := interrupted{}.prepareEntry(t, s, text)
-	voteOfSome(t, s, s.Charter().Quorum(), signed, body)
+	voteOfSome(t, s, s.Replica.Charter().Quorum(), signed, body)
 	return signed.CID()
 }
 
@@ -566,7 +566,7 @@ func TestUnreadableDraftStopsNoBackup(t *testing.T) {
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "voted")
 	voteOfSome(t, s, 2, signed, body)
-	path := s.DraftPath(s.Device())
+	path := s.Replica.DraftPath(s.Replica.Device())
 	s.Close()
 	if err := errors.Join(os.Remove(path), os.Mkdir(path, 0o700)); err != nil { // also root cannot read this
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 // and one reused chunk would keep a segment, so the list lives beside the profile and not in the cache.
 
 func (s session) retiredFile() statefile.File {
-	return statefile.Retired.In(s.Home.VaultDir(s.Profile.Name))
+	return statefile.Retired.In(s.Replica.Home.VaultDir(s.Replica.Profile.Name))
 }
 
 // Retire keeps all later backups of this machine from reusing some segments. Begin must have been called.
@@ -44,7 +44,7 @@ func Retired(opened *vault.Session) map[ident.CID]bool {
 	}
 	all := map[ident.CID]bool{}
 	for row := range slices.Chunk(rows, ident.CIDSize) {
-		if id, err := ident.CIDFromBytes(row); err == nil && !s.Releases.Segments[id] {
+		if id, err := ident.CIDFromBytes(row); err == nil && !s.Replica.Releases.Segments[id] {
 			all[id] = true
 		}
 	}

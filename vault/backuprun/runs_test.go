@@ -21,7 +21,7 @@ import (
 // them. All others are stored, unless their metadata segment is released.
 func scattered(t *testing.T, entries, perEntry int, isReleased func(number int) bool) (*commit, ledger.Spans) {
 	c := commitOn(t)
-	c.session.Profile.Device = ledgertest.Key("device")
+	c.session.Replica.Profile.Device = ledgertest.Key("device")
 	c.dedup.before.Metas = map[ident.CID]ident.CID{}
 	var released []ident.CID
 	var numbers []int64
@@ -48,7 +48,7 @@ func reuse(c *commit, wanted func(number int64) bool) ledger.Spans {
 	var numbers []int64
 	perEntry := int64(len(c.dedup.before.Segments) / len(c.dedup.before.Metas))
 	for _, seg := range c.dedup.before.Segments {
-		if wanted(seg.Number) && !c.session.Index.IsReleased(seg.CID) && c.dedup.stored.use(seg.CID) {
+		if wanted(seg.Number) && !c.session.Replica.Index.IsReleased(seg.CID) && c.dedup.stored.use(seg.CID) {
 			numbers = append(numbers, seg.Number, seg.Number/perEntry*perEntry+perEntry-1)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
 	"holdfast/placement/holdings"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -26,16 +27,36 @@ type session struct{ *vault.Session }
 
 func sessionOf(s *vault.Session) session { return session{s} }
 
-func (s session) now() time.Time               { return s.Options.Now() }
-func (s session) index() *index.Index          { return s.Index }
-func (s session) history() *history.History    { return s.History }
+func (s session) Vault() ident.CID               { return s.Replica.Vault() }
+func (s session) Device() ident.PublicKey        { return s.Replica.Device() }
+func (s session) DeviceLanes() []ident.PublicKey { return s.Replica.DeviceLanes() }
+func (s session) Charter() ledger.Charter        { return s.Replica.Charter() }
+func (s session) Chain() ledger.Chain            { return s.Replica.Chain() }
+func (s session) CheckRead() error               { return s.Replica.CheckRead() }
+func (s session) Rule() holdings.Rule            { return s.Inspector.Rule() }
+
+func (s session) Holder(node ident.PublicKey) shardrpc.Holder { return s.Replica.Holder(node) }
+func (s session) IsForeign(entry ident.CID) bool              { return s.Replica.IsForeign(entry) }
+func (s session) Warn(format string, args ...any)             { s.Replica.Warn(format, args...) }
+func (s session) Avoid(segments []ident.CID)                  { s.Replica.Avoid(segments) }
+func (s session) ReplaceIndex(ctx context.Context)            { s.Replica.ReplaceIndex(ctx) }
+func (s session) Later(work func() error)                     { s.Replica.Later(work) }
+func (s session) Flush()                                      { s.Replica.Flush() }
+
+func (s session) MakeFinal(ctx context.Context, l history.Link) error {
+	return s.Replica.MakeFinal(ctx, l)
+}
+
+func (s session) now() time.Time               { return s.Replica.Options.Now() }
+func (s session) index() *index.Index          { return s.Replica.Index }
+func (s session) history() *history.History    { return s.Replica.History }
 func (s session) catalog() *catalog.Catalog    { return s.Catalog }
 func (s session) weights() holders.Weights     { return s.Holders.Weights }
-func (s session) stragglers() *straggler.Watch { return s.Stragglers }
+func (s session) stragglers() *straggler.Watch { return s.Replica.Stragglers }
 func (s session) minShards() int               { return s.Holders.MinShards() }
 
-func (s session) isReleased(segment ident.CID) bool { return s.Releases.Segments[segment] }
-func (s session) isForgotten(entry ident.CID) bool  { return s.Releases.IsForgotten(entry) }
+func (s session) isReleased(segment ident.CID) bool { return s.Replica.Releases.Segments[segment] }
+func (s session) isForgotten(entry ident.CID) bool  { return s.Replica.Releases.IsForgotten(entry) }
 func (s session) dataRows(seg index.Segment) int    { return segments.DataRows(s.Replica, seg) }
 
 func (s session) isPartial(ctx context.Context, l history.Link) (bool, error) {
@@ -68,7 +89,7 @@ func (s session) canPlaceWhole(placer *holders.Placer) bool {
 func (s session) newestSet(ctx context.Context) ledger.Set {
 	base, err := segments.NewestSet(ctx, s.Replica, s.Device())
 	if err != nil {
-		s.Options.Log.Debug("the reference set is written in full", "error", err)
+		s.Replica.Options.Log.Debug("the reference set is written in full", "error", err)
 	}
 	return base
 }
@@ -79,7 +100,7 @@ func (s session) introducing(lane ident.PublicKey, listed map[ident.CID]bool) []
 
 // enterSegments makes the segments of another lane's entries known to the index, and returns them.
 func (s session) enterSegments(ctx context.Context, links []history.Link) (segments.Numbered, error) {
-	if err := segments.Enter(ctx, s.Replica, s.Index, links); err != nil {
+	if err := segments.Enter(ctx, s.Replica, s.Replica.Index, links); err != nil {
 		return segments.Numbered{}, err
 	}
 	return segments.Of(s.Replica, links)
@@ -88,7 +109,7 @@ func (s session) enterSegments(ctx context.Context, links []history.Link) (segme
 // verifyingReader opens segments only with the vault's identities: a thief could seal one to this device's index key alone.
 func (s session) verifyingReader() *object.Reader {
 	cfg := s.Content.ReaderConfig(nil, s.Holder)
-	cfg.Identities = s.Profile.Identities
+	cfg.Identities = s.Replica.Profile.Identities
 	return object.NewReader(cfg)
 }
 
@@ -97,19 +118,19 @@ func (s session) ownTrees(ctx context.Context, links []history.Link) openTrees {
 }
 
 func (s session) findNodes(ctx context.Context) ([]p2p.Node, error) { return s.Holders.FindNodes(ctx) }
-func (s session) wasAway(ctx context.Context) bool                  { return s.Line.WasAway(ctx) }
+func (s session) wasAway(ctx context.Context) bool                  { return s.Replica.Line.WasAway(ctx) }
 
 // signDraft signs an entry as this device, and keeps it for the next run in case this one ends before it is final.
 func (s session) signDraft(e ledger.Entry, body []byte) (ident.Signed, error) {
-	signed, err := s.Sign(s.Profile.Device, e, body)
+	signed, err := s.Replica.Sign(s.Replica.Profile.Device, e, body)
 	if err != nil {
 		return signed, err
 	}
-	return signed, s.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: body})
+	return signed, s.Replica.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: body})
 }
 
 func (s session) offerOwn(ctx context.Context, signed ident.Signed, body []byte) (replica.Final, error) {
-	return s.Offer(ctx, s.Profile.Device, signed, body)
+	return s.Replica.Offer(ctx, s.Replica.Profile.Device, signed, body)
 }
 
 func (s session) rowsOf(nodes []ident.PublicKey, out func(shard int) bool) (rows []holdings.Row, proved int) {

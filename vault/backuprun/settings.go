@@ -20,7 +20,7 @@ type settingsNote struct {
 	Sum   ident.CID `cbor:"sum"`
 }
 
-func (s session) settingsNoteFile() string { return filepath.Join(s.History.Dir, "settings") }
+func (s session) settingsNoteFile() string { return filepath.Join(s.Replica.History.Dir, "settings") }
 
 // dueSettings returns the settings if the next entry has to carry them, and otherwise nil.
 //
@@ -34,7 +34,7 @@ func (s session) dueSettings(now snapshot.Settings) snapshot.Settings {
 	if err != nil || wire.Decode(p, &last) != nil || last.Sum != ident.SumRaw(now) {
 		return now
 	}
-	lane := s.History.Lanes[s.Device()]
+	lane := s.Replica.History.Lanes[s.Device()]
 	recent := lane[max(0, len(lane)-snapshot.SettingsEvery):]
 	isRecent := slices.ContainsFunc(recent, func(l history.Link) bool { return l.CID == last.Entry })
 	if !isRecent || s.isForgotten(last.Entry) {

@@ -22,7 +22,7 @@ func TestShortfallTakesNoDoubtedHoldersWord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	liar, members := putForsworn(t, m, s).node.Node, s.Charter().Members
+	liar, members := putForsworn(t, m, s).node.Node, s.Replica.Charter().Members
 	failed := holders.NodeWeight{Node: members[0].Node, Lost: true, Failed: true}
 	for name, row := range map[string]struct {
 		second holders.NodeWeight

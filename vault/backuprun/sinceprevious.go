@@ -39,8 +39,8 @@ func SincePrevious(ctx context.Context, opened *vault.Session, r Result, tell fu
 // not Open, and has Closed if there may be one that cannot be opened.
 func (s session) previousBackup(ctx context.Context, source [16]byte, skip func(ident.CID) bool) (catalog.Snapshot, error) {
 	var closed error
-	for _, l := range slices.Backward(s.History.Lanes[s.Device()]) {
-		if l.Entry.Source != source || s.Releases.IsForgotten(l.CID) || skip(l.CID) {
+	for _, l := range slices.Backward(s.Replica.History.Lanes[s.Device()]) {
+		if l.Entry.Source != source || s.Replica.Releases.IsForgotten(l.CID) || skip(l.CID) {
 			continue
 		}
 		snap, err := s.Catalog.Open(ctx, l)

@@ -52,8 +52,8 @@ func (u slowUpload) Write(p []byte) (int, error) {
 }
 
 func (u slowUplink) connect(s *vault.Session) {
-	s.LedgerClient.Close()
-	s.LedgerClient = ledgerrpc.NewClient(u, ledgerrpc.Limits{})
+	s.Replica.LedgerClient.Close()
+	s.Replica.LedgerClient = ledgerrpc.NewClient(u, ledgerrpc.Limits{})
 	s.Charters.TransferLimit = shortLimit
 }
 
@@ -99,7 +99,7 @@ func TestLargeRivalsOnASlowLine(t *testing.T) {
 			effort.Slow(t)
 			o := newOwnerMachine(t, 4)
 			thief := o.joinAs(t, o.kit.Entropy, "stolen", ledger.Append).begin(t)
-			members := thief.Charter().Members
+			members := thief.Replica.Charter().Members
 			var entries [2]ledger.Link
 			for i := range entries {
 				entries[i].Entry, entries[i].Body = o.secondEntry(t, thief, fmt.Sprint(way, i))
@@ -110,7 +110,7 @@ func TestLargeRivalsOnASlowLine(t *testing.T) {
 				h = append(h, rival{link: certifiedLater(t, thief, members[:3], int64(i+1), e.Entry, e.Body), body: e.Body})
 			}
 			for _, member := range members {
-				must(t, thief.Member(member).Adopt(t.Context(), thief.Vault(), h[0].link, h[0].body))
+				must(t, thief.Replica.Member(member).Adopt(t.Context(), thief.Replica.Vault(), h[0].link, h[0].body))
 			}
 			thief.Close()
 			s := o.open()
@@ -128,7 +128,7 @@ func TestLargeRivalsOnASlowLine(t *testing.T) {
 				if _, err := s.Charters.Change(t.Context(), o.kit.Entropy, change); !errors.Is(err, charters.ErrWaits) {
 					t.Fatal(err)
 				}
-				for _, l := range s.Voters().Lost {
+				for _, l := range s.Replica.Voters().Lost {
 					voters = slices.DeleteFunc(voters, func(m ledger.Member) bool { return m.Operator == l.Operator })
 				}
 			}
@@ -156,7 +156,7 @@ func TestNewMemberOnASlowLine(t *testing.T) {
 	effort.Slow(t)
 	ctx := t.Context()
 	m := newMachineWith(t, 5, func(local.Kit) error { return nil })
-	all := m.begin(t).Charter().Members
+	all := m.begin(t).Replica.Charter().Members
 	var kit local.Kit
 	o := vault.CreateOptions{Name: "shop", Bootstrap: m.net.Bootstrap(), Rights: ledger.Full, Device: "x", Options: m.opts}
 	o.KeepKit = func(k local.Kit) error { kit = k; return nil }
@@ -168,9 +168,9 @@ func TestNewMemberOnASlowLine(t *testing.T) {
 	must(t, err)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "large")
-	_, err = s.Offer(ctx, s.Profile.Device, signed, body)
+	_, err = s.Replica.Offer(ctx, s.Replica.Profile.Device, signed, body)
 	must(t, err)
-	s.Flush()
+	s.Replica.Flush()
 
 	line := m.meetsWith(t, s, all[4:], func(_ int, truth *ledgerrpc.Member) everythingOf { return truth })
 	slowUplink{line, body}.connect(s)

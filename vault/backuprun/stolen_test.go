@@ -49,18 +49,18 @@ func opensNothing(t *testing.T, s *vault.Session, l history.Link) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(s.Profile.Identities) != 0 {
+	if len(s.Replica.Profile.Identities) != 0 {
 		t.Error("an append device has a vault identity")
 	}
-	if _, err := seal.OpenBytes(b.Sealed, 1<<20, s.Profile.Index); !errors.Is(err, seal.ErrSealed) {
+	if _, err := seal.OpenBytes(b.Sealed, 1<<20, s.Replica.Profile.Index); !errors.Is(err, seal.ErrSealed) {
 		t.Errorf("the sealed snapshot: %v", err)
 	}
 	n, err := segments.OfLane(t.Context(), s.Replica, l.Entry.Lane, l.Entry.Height)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := s.Content.ReaderConfig(nil, s.Holder)
-	cfg.Identities = []seal.Identity{s.Profile.Index}
+	cfg := s.Content.ReaderConfig(nil, s.Replica.Holder)
+	cfg.Identities = []seal.Identity{s.Replica.Profile.Index}
 	r := object.NewReader(cfg)
 	defer r.Close()
 	for _, seg := range n.Segments {
@@ -78,7 +78,7 @@ func opensNothing(t *testing.T, s *vault.Session, l history.Link) {
 			t.Errorf("a data segment: %v", err)
 		}
 	}
-	if places, err := s.Index.Places(seal.KindData, seal.ChunkID{}); err != nil || len(places) != 0 {
+	if places, err := s.Replica.Index.Places(seal.KindData, seal.ChunkID{}); err != nil || len(places) != 0 {
 		t.Errorf("places %v, %v", []index.Place(places), err)
 	}
 }
@@ -86,17 +86,17 @@ func opensNothing(t *testing.T, s *vault.Session, l history.Link) {
 // asksForNoRelease hands every member a request for a release.
 func asksForNoRelease(t *testing.T, s *vault.Session, target ident.CID) {
 	for _, kind := range []ledger.RequestKind{ledger.RequestRelease, ledger.RequestExpiry} {
-		request, err := ledger.SignRequest(s.Profile.Device, ledger.Request{
-			Vault: s.Vault(), Charter: s.Charter().CID(), Kind: kind, Targets: []ident.CID{target}, Clock: ledger.Millis(time.Now()),
+		request, err := ledger.SignRequest(s.Replica.Profile.Device, ledger.Request{
+			Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Kind: kind, Targets: []ident.CID{target}, Clock: ledger.Millis(time.Now()),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, m := range s.Charter().Members {
-			if err := s.Member(m).Request(t.Context(), s.Vault(), request, ident.Signed{}); !errors.Is(err, ledger.ErrForbidden) {
+		for _, m := range s.Replica.Charter().Members {
+			if err := s.Replica.Member(m).Request(t.Context(), s.Replica.Vault(), request, ident.Signed{}); !errors.Is(err, ledger.ErrForbidden) {
 				t.Errorf("%s asks %s for it: %v", kind, m.Name, err)
 			}
-			if cases, err := s.Member(m).Cases(t.Context(), s.Vault(), ident.CID{}); err != nil || len(cases) != 0 {
+			if cases, err := s.Replica.Member(m).Cases(t.Context(), s.Replica.Vault(), ident.CID{}); err != nil || len(cases) != 0 {
 				t.Errorf("%s keeps %d requests, %v", m.Name, len(cases), err)
 			}
 		}
@@ -110,11 +110,11 @@ func revokesNobody(t *testing.T, s *vault.Session, other ident.PublicKey) {
 		t.Fatal(err)
 	}
 	for kind, body := range map[ledger.Kind][]byte{ledger.KindRevoke: revoke, ledger.KindEnrol: enrolment(t, s)} {
-		signed, err := s.Sign(s.Profile.Device, ledger.Entry{Kind: kind}, body)
+		signed, err := s.Replica.Sign(s.Replica.Profile.Device, ledger.Entry{Kind: kind}, body)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = s.Offer(t.Context(), s.Profile.Device, signed, body)
+		_, err = s.Replica.Offer(t.Context(), s.Replica.Profile.Device, signed, body)
 		if !errors.Is(err, poll.ErrNoQuorum) || !errors.Is(err, ledger.ErrKind) {
 			t.Errorf("%s: %v", kind, err)
 		}
@@ -124,12 +124,12 @@ func revokesNobody(t *testing.T, s *vault.Session, other ident.PublicKey) {
 // enrolment is the device's own grant with full rights, signed by the device.
 func enrolment(t *testing.T, s *vault.Session) []byte {
 	t.Helper()
-	g, err := ledger.VerifyGrant(s.Profile.Grant, s.Charter().Owner, s.Vault())
+	g, err := ledger.VerifyGrant(s.Replica.Profile.Grant, s.Replica.Charter().Owner, s.Replica.Vault())
 	if err != nil {
 		t.Fatal(err)
 	}
 	g.Rights, g.Device = ledger.Full, ident.NewPrivateKey([ident.SeedSize]byte{9}).Public()
-	signed, err := ledger.SignGrant(s.Profile.Device, g)
+	signed, err := ledger.SignGrant(s.Replica.Profile.Device, g)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func enrolment(t *testing.T, s *vault.Session) []byte {
 // forgesNoTime adds an entry with a clock twenty hours ahead.
 func forgesNoTime(t *testing.T, s *vault.Session) {
 	began := time.Now().Add(-time.Minute)
-	s.Options.Now = func() time.Time { return time.Now().Add(20 * time.Hour) }
+	s.Replica.Options.Now = func() time.Time { return time.Now().Add(20 * time.Hour) }
 	r, err := Run(t.Context(), s, Backup{Name: "f", Stream: bytes.NewReader([]byte("x")), Program: "test"})
 	if err != nil {
 		t.Fatal(err)

@@ -50,11 +50,11 @@ func enterVoid(t *testing.T, s *vault.Session, data []byte) []index.Segment {
 		t.Fatal(err)
 	}
 	void := ident.SumDagCBOR([]byte("an entry that never was"))
-	segs, err := s.History.SegmentsOf(history.Link{CID: void, Entry: ledger.Entry{Lane: s.Device()}}, p.body, 0)
+	segs, err := s.Replica.History.SegmentsOf(history.Link{CID: void, Entry: ledger.Entry{Lane: s.Replica.Device()}}, p.body, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Index.AddOwn(void, s.Device(), segs, p.done.Index); err != nil {
+	if err := s.Replica.Index.AddOwn(void, s.Replica.Device(), segs, p.done.Index); err != nil {
 		t.Fatal(err)
 	}
 	return segs
@@ -144,7 +144,7 @@ func TestDamagedIndexRestores(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Close()
-	path := filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db")
+	path := filepath.Join(m.home.Cache, s.Replica.Vault().Hex(), "index.db")
 	p, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestDamageWhileInUse(t *testing.T) {
 	damaged := func() *vault.Session {
 		s.Close()
 		s = m.begin(t)
-		f, err := os.OpenFile(filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db"), os.O_WRONLY, 0)
+		f, err := os.OpenFile(filepath.Join(m.home.Cache, s.Replica.Vault().Hex(), "index.db"), os.O_WRONLY, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -195,7 +195,7 @@ func TestDamageWhileInUse(t *testing.T) {
 		return s
 	}
 	wantFile(t, damaged(), r.ID(), "/db", data)
-	for _, err := range s.Index.Moves() {
+	for _, err := range s.Replica.Index.Moves() {
 		t.Fatalf("where shards were moved to is not known: %v", err)
 	}
 	r, err = Run(t.Context(), damaged(), Backup{Name: "db", Stream: bytes.NewReader(data), Program: "test"})
@@ -250,7 +250,7 @@ func TestDataWithoutItsListIsSentAgain(t *testing.T) {
 	name := func(text string) ident.CID { return ident.SumDagCBOR([]byte(text)) }
 	c := commitOn(t, index.Segment{CID: name("unlisted"), Entry: name("first")}, index.Segment{CID: name("listed"), Entry: name("second")})
 	c.dedup.before.Metas = map[ident.CID]ident.CID{name("first"): name("released"), name("second"): name("stays")}
-	c.session.Index.SetReleased(map[ident.CID]bool{name("released"): true})
+	c.session.Replica.Index.SetReleased(map[ident.CID]bool{name("released"): true})
 	if c.dedup.findStored(noPlaces(), nil, nil); c.dedup.stored.use(name("unlisted")) || !c.dedup.stored.use(name("listed")) {
 		t.Errorf("believed to be stored: %v", c.dedup.stored.ids)
 	}

@@ -52,7 +52,7 @@ func (s session) describe(b Backup) (snap snapshot.Snapshot, given []string, err
 	}
 	snap = snapshot.Snapshot{
 		Vault: s.Vault(), Lane: s.Device(), Host: b.Host, Tags: typed.Names(strings.Join(b.Tags, ",")), Program: b.Program,
-		Time: snapshot.TimeOf(s.Options.Now()), Retag: b.retag,
+		Time: snapshot.TimeOf(s.Replica.Options.Now()), Retag: b.retag,
 	}
 	if snap.Host == "" {
 		snap.Host, _ = os.Hostname()
@@ -98,5 +98,5 @@ func (s session) sourceID(job Backup, common snapshot.Snapshot, given []string) 
 	if common.Within {
 		paths = given
 	}
-	return snapshot.SourceID(s.Profile.Keys, common.Host, paths)
+	return snapshot.SourceID(s.Replica.Profile.Keys, common.Host, paths)
 }

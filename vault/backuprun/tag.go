@@ -51,7 +51,7 @@ func PlanTags(all []catalog.Snapshot, edit catalog.TagEdit) (plan []Retagged, er
 // Begin has to be called before.
 func Retag(ctx context.Context, opened *vault.Session, plan []Retagged, program string) ([]Retagged, error) {
 	s := sessionOf(opened)
-	if s.History.Grants[s.Device()].Rights != ledger.Full { // it may have kept a key to read with
+	if s.Replica.History.Grants[s.Device()].Rights != ledger.Full { // it may have kept a key to read with
 		return nil, fmt.Errorf("%w: changing tags needs full rights", replica.ErrNoRight)
 	}
 	for done := 0; done < len(plan); {

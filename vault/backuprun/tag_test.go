@@ -50,7 +50,7 @@ func TestPolicyRefusesUnknownTags(t *testing.T) {
 func TestRetagNeedsFullRights(t *testing.T) {
 	t.Parallel()
 	s := newInterrupted(t).begin(t)
-	s.History.Grants[s.Device()] = ledger.Grant{Device: s.Device(), Rights: ledger.Append}
+	s.Replica.History.Grants[s.Replica.Device()] = ledger.Grant{Device: s.Replica.Device(), Rights: ledger.Append}
 	if _, err := Retag(t.Context(), s, nil, ""); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("got %v", err)
 	}

@@ -42,12 +42,12 @@ func TestFilteredCopyReportsWhatMayMatch(t *testing.T) {
 			t.Errorf("%s: copied, present, skipped: %v", what, got)
 		}
 	}
-	hosts, tags, keys := []string{first.Snapshot.Host}, []string{"audit"}, from.Profile.Identities
-	from.Profile.Identities = to.Profile.Identities // as if it had missed a rotation
+	hosts, tags, keys := []string{first.Snapshot.Host}, []string{"audit"}, from.Replica.Profile.Identities
+	from.Replica.Profile.Identities = to.Replica.Profile.Identities // as if it had missed a rotation
 	expect("closed", catalog.Filter{}, 0, 1)
 	expect("closed, by host", catalog.Filter{Hosts: hosts}, 0, 1)
 	expect("closed, of another device", catalog.Filter{Hosts: hosts, Devices: []string{"web"}}, 0, 0)
-	from.Profile.Identities = keys
+	from.Replica.Profile.Identities = keys
 
 	expect("without the tag", catalog.Filter{Tags: tags}, 0, 0)
 	if _, err := backuprun.Run(t.Context(), from, backuprun.UnreadableTagRecord()); err != nil {

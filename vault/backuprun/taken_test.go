@@ -44,7 +44,7 @@ func (n namesake) Key(ctx context.Context, vault ident.CID, nonce [16]byte) (ide
 // certifiedKey reads the vote key of the certificate of a member's node from its disk.
 func (m interrupted) certifiedKey(t *testing.T, s *vault.Session, member ledger.Member) ident.PrivateKey {
 	t.Helper()
-	of, err := s.Host.Node(t.Context(), member.Node)
+	of, err := s.Replica.Host.Node(t.Context(), member.Node)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestKeysOfOthersStopNoChange(t *testing.T) {
 	for name, key := range map[string]func(s *vault.Session, honest ledger.Member) ident.PublicKey{
 		"its node's": func(_ *vault.Session, honest ledger.Member) ident.PublicKey { return honest.Node },
 		"its new vote key": func(s *vault.Session, honest ledger.Member) ident.PublicKey {
-			signed, err := s.Member(honest).Key(t.Context(), s.Vault(), ledger.KeyNonce(s.Charter().CID()))
+			signed, err := s.Replica.Member(honest).Key(t.Context(), s.Replica.Vault(), ledger.KeyNonce(s.Replica.Charter().CID()))
 			var k ledger.MemberKey
 			if err != nil || wire.Decode(signed.Object, &k) != nil {
 				t.Fatalf("%+v, %v", k, err)
@@ -79,7 +79,7 @@ func TestKeysOfOthersStopNoChange(t *testing.T) {
 		},
 	} {
 		s := m.begin(t)
-		now := s.Charter()
+		now := s.Replica.Charter()
 		liar, other := now.Members[0], key(s, now.Members[1])
 		s.Close()
 		s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
@@ -113,7 +113,7 @@ func TestMemberWithTheKeyOfASpareIsNamed(t *testing.T) {
 	m := newMachineWith(t, 5, func(k local.Kit) error { kit = k; return nil })
 	s := m.begin(t)
 	named := func(name string) ledger.Member {
-		members := s.Charter().Members
+		members := s.Replica.Charter().Members
 		return members[slices.IndexFunc(members, func(m ledger.Member) bool { return m.Name == name })]
 	}
 	liar, spare := named("op-1"), named("op-5")
@@ -152,7 +152,7 @@ func TestFeignedLossKeepsNoVaultFrozen(t *testing.T) {
 	if err := sessiontest.FreezeFor(t.Context(), s, entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
-	m.meetsWith(t, s, s.Charter().Members[:1], func(_ int, truth *ledgerrpc.Member) everythingOf {
+	m.meetsWith(t, s, s.Replica.Charter().Members[:1], func(_ int, truth *ledgerrpc.Member) everythingOf {
 		return feigner{keyless{falseMember{Member: truth}}}
 	})
 	if _, err := s.Charters.Change(t.Context(), entropy, charters.Change{Renew: true}); !errors.Is(err, charters.ErrNoneRenewed) {
@@ -181,12 +181,12 @@ func TestLossWithAnotherKey(t *testing.T) {
 	t.Parallel()
 	m, _ := newOwned(t)
 	s := m.begin(t)
-	liar := s.Charter().Members[0]
+	liar := s.Replica.Charter().Members[0]
 	asked, other := ident.NewPrivateKey([32]byte{1}).Public(), ident.NewPrivateKey([32]byte{2}).Public()
 	certified := m.certifiedKey(t, s, liar)
 	loss := ledger.Loss{
-		Vault: s.Vault(), Charter: s.Charter().CID(), Operator: liar.Operator, Node: liar.Node, Vote: liar.Vote, Next: asked,
-		Clock: ledger.Millis(s.Options.Now()),
+		Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Operator: liar.Operator, Node: liar.Node, Vote: liar.Vote, Next: asked,
+		Clock: ledger.Millis(s.Replica.Options.Now()),
 	}
 	m.meets(t, s, liar, func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		return amnesiac{falseMember{Member: truth, key: key}, certified, loss}

@@ -33,15 +33,15 @@ func TestDeadDevice(t *testing.T) {
 	if len(left) != 1 || left[0].Entry != entry || left[0].Name != "host" || left[0].Members != 3 || left[0].Since.IsZero() || left[0].Revoked {
 		t.Fatalf("unfinished: %+v", left)
 	}
-	before := s.Charter().Number
+	before := s.Replica.Charter().Number
 	r, err := s.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "host")
 	if err != nil || !r.Closed || len(r.Unfinished) > 0 {
 		t.Fatalf("revoke: %+v, %v", r, err)
 	}
-	if _, err := s.Sync(t.Context()); err != nil {
+	if _, err := s.Replica.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if left := devices.UnfinishedEntries(t.Context(), s.Replica); len(left) > 0 || s.Charter().Number != before+1 {
-		t.Errorf("after the revocation: %+v, charter %d", left, s.Charter().Number)
+	if left := devices.UnfinishedEntries(t.Context(), s.Replica); len(left) > 0 || s.Replica.Charter().Number != before+1 {
+		t.Errorf("after the revocation: %+v, charter %d", left, s.Replica.Charter().Number)
 	}
 }

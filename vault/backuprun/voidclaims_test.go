@@ -24,8 +24,8 @@ import (
 // signClaims signs an entry that claims chunks at false places in the metadata segment of the lane's head.
 func (m interrupted) signClaims(t *testing.T, s *vault.Session, names []seal.Row) (ident.Signed, []byte) {
 	t.Helper()
-	head, _ := s.History.Head(s.Device())
-	n, err := segments.OfLane(t.Context(), s.Replica, s.Device(), head.Entry.Height)
+	head, _ := s.Replica.History.Head(s.Replica.Device())
+	n, err := segments.OfLane(t.Context(), s.Replica, s.Replica.Device(), head.Entry.Height)
 	must(t, err)
 	c, work, err := sessionOf(s).newCommit(t.Context(), Backup{Name: "garbage", Stream: bytes.NewReader(bytesOf(99, 1<<10)), Program: "test"})
 	must(t, err)
@@ -65,19 +65,19 @@ func TestReplacedClaimsPoisonNoBackup(t *testing.T) {
 	copied.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
 	must(t, os.CopyFS(copied.home.Dir, os.DirFS(m.home.Dir)))
 	thief := copied.begin(t)
-	key, members := thief.Profile.Device, thief.Charter().Members
-	at := ledger.Place{Vault: thief.Vault(), Charter: thief.Charter().CID(), Lane: thief.Device(), Height: 2}
+	key, members := thief.Replica.Profile.Device, thief.Replica.Charter().Members
+	at := ledger.Place{Vault: thief.Replica.Vault(), Charter: thief.Replica.Charter().CID(), Lane: thief.Replica.Device(), Height: 2}
 	claims, body := copied.signClaims(t, thief, names)
 	link := ledger.Link{V: 1, Entry: claims, Body: body}
 	link.Cert = sessiontest.Certificate(t, thief, key, ledger.Proposal{Place: at, Entry: claims.CID()}, link)
 	later := laterAttempt(t, thief, key, at)
 	for _, member := range members {
-		must(t, thief.Adopt(t.Context(), member, link))
+		must(t, thief.Replica.Adopt(t.Context(), member, link))
 	}
 
 	s = m.begin(t)
-	must(t, checkLoaded(t.Context(), s, s.Device()))
-	cached := filepath.Join(s.History.Dir, "lanes", s.Device().String(), strconv.FormatInt(at.Height, 10))
+	must(t, checkLoaded(t.Context(), s, s.Replica.Device()))
+	cached := filepath.Join(s.Replica.History.Dir, "lanes", s.Replica.Device().String(), strconv.FormatInt(at.Height, 10))
 	s.Close()
 	must(t, os.Truncate(cached, 0))
 

@@ -19,24 +19,24 @@ func TestReplaceableHeadIsNotWitnessed(t *testing.T) {
 	t.Parallel()
 	m := newInterrupted(t)
 	s, ctx := m.begin(t), t.Context()
-	members := s.Charter().Members
+	members := s.Replica.Charter().Members
 	one, firstBody := m.prepareEntry(t, s, "one")
-	first, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, firstBody), s.Charter())
+	first, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, firstBody), s.Replica.Charter())
 	must(t, err)
 	two, body := m.secondEntry(t, s, "two")
 	e, err := ledger.VerifyEntry(two)
 	must(t, err)
 	at := sessiontest.PlaceOf(s, e, 1)
-	p := ledger.Proposal{Place: at, Entry: e.CID(), Reports: promise(t, s, s.Profile.Device, at)}
-	second := sessiontest.Certificate(t, s, s.Profile.Device, p, ledger.Link{Entry: two, Body: body})
+	p := ledger.Proposal{Place: at, Entry: e.CID(), Reports: promise(t, s, s.Replica.Profile.Device, at)}
+	second := sessiontest.Certificate(t, s, s.Replica.Profile.Device, p, ledger.Link{Entry: two, Body: body})
 	adopt := func(l ledger.Link, body []byte, members []ledger.Member) {
 		t.Helper()
 		link, err := l.Encode()
 		must(t, err)
 		for _, member := range members {
-			must(t, s.Member(member).Adopt(ctx, s.Vault(), link, body))
+			must(t, s.Replica.Member(member).Adopt(ctx, s.Replica.Vault(), link, body))
 		}
-		_, err = s.Sync(ctx)
+		_, err = s.Replica.Sync(ctx)
 		must(t, err)
 	}
 	adopt(ledger.Link{Entry: one, Cert: first}, firstBody, members[:3])
@@ -44,7 +44,7 @@ func TestReplaceableHeadIsNotWitnessed(t *testing.T) {
 		t.Errorf("a head that may be replaced: %v", err)
 	}
 	adopt(ledger.Link{Entry: two, Cert: second}, body, members)
-	if head, _ := s.History.Head(s.Device()); head.CID != two.CID() {
+	if head, _ := s.Replica.History.Head(s.Replica.Device()); head.CID != two.CID() {
 		t.Fatalf("the head is not replaced: %v", head.CID)
 	}
 	if _, err := s.Receipts.Witness(ctx); err != nil {

@@ -21,7 +21,7 @@ func PlanBranch(ctx context.Context, from, to *vault.Session, entries map[ident.
 	c.Skipped = slices.DeleteFunc(c.Skipped, func(k Skipped) bool { return !entries[k.Snapshot.Link.CID] })
 	var shared []pair // each is its own copy, so the files that have not changed since are not fetched
 	for _, p := range c.present {
-		if p.from.Link.CID == p.to.Link.CID && p.to.Link.Entry.Lane == to.Device() {
+		if p.from.Link.CID == p.to.Link.CID && p.to.Link.Entry.Lane == to.Replica.Device() {
 			shared = append(shared, pair{p.from, p.from})
 		}
 	}

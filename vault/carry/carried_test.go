@@ -126,9 +126,9 @@ func TestRewriteFreesTheSegments(t *testing.T) {
 		t.Fatal(r.Snapshot.Stats, err)
 	}
 	m.Forget(s, m.Owner(), old...)
-	s.SyncReleases(ctx)
-	places, err := s.Index.Places(seal.KindData, snapshot.RowAt(node.Content, 0).ID)
-	if err != nil || len(places) != 1 || !s.Releases.Segments[places[0].Segment] {
+	s.Replica.SyncReleases(ctx)
+	places, err := s.Replica.Index.Places(seal.KindData, snapshot.RowAt(node.Content, 0).ID)
+	if err != nil || len(places) != 1 || !s.Replica.Releases.Segments[places[0].Segment] {
 		t.Errorf("the secret is kept: %v, %v", places, err)
 	}
 }
@@ -198,10 +198,10 @@ func TestRewrittenCopyIsNoCopyOfTheOriginal(t *testing.T) {
 	expect(skipped) // no deletion is requested, so the original counts
 	expect(skipped, first.ID())
 	m.Forget(from, m.Owner(), mistake.ID())
-	from.SyncReleases(ctx)
+	from.Replica.SyncReleases(ctx)
 	expect(skipped)
 	second.Forget(to, second.Owner(), made.ID())
-	to.SyncReleases(ctx)
+	to.Replica.SyncReleases(ctx)
 	expect(copied, first.ID())
 	expect(present)
 }
@@ -245,7 +245,7 @@ func TestRewriteTrustsOnlyItsOwnReplacements(t *testing.T) {
 		}
 		_, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 		if err == nil && c.made == "elsewhere" {
-			err = os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)
+			err = os.Truncate(filepath.Join(s.Replica.Home.VaultDir(s.Replica.Profile.Name), "signed"), 0)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -270,7 +270,7 @@ func TestStolenKeyCarriesForNoOtherDevice(t *testing.T) {
 	k := backuprun.CarryOf(v, snapshot.Compacted, nil)
 	k.Info.Carried.From, k.Info.Carried.Height = "a later backup", 100
 	_, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
-	if err := errors.Join(err, os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)); err != nil {
+	if err := errors.Join(err, os.Truncate(filepath.Join(s.Replica.Home.VaultDir(s.Replica.Profile.Name), "signed"), 0)); err != nil {
 		t.Fatal(err)
 	}
 	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: retention.Policy{Last: 1}})
@@ -342,7 +342,7 @@ func TestCopyTellsCompactedRewritesApart(t *testing.T) {
 	right := clienttest.CarryNamed(t, from, first.ID(), snapshot.Rewritten, "secret")
 	compacted := clienttest.CarryNamed(t, from, right, snapshot.Compacted, "")
 	m.Forget(from, m.Owner(), first.ID(), mistake, right)
-	from.SyncReleases(ctx)
+	from.Replica.SyncReleases(ctx)
 	expect("the right one, compacted", 1)
 	clienttest.CarryNamed(t, from, compacted, snapshot.Compacted, "")
 	expect("compacted again", 0)

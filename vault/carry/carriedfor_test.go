@@ -42,7 +42,7 @@ func TestDeviceFilterFollowsReplacements(t *testing.T) {
 	if got := runCopy(t, s, to, carry.Selection{Filter: ofWeb}); got != [3]int{2, 0, 0} {
 		t.Errorf("copied, present, skipped: %v", got)
 	}
-	for device, want := range map[string]int{"web": 2, s.Device().String(): 0} {
+	for device, want := range map[string]int{"web": 2, s.Replica.Device().String(): 0} {
 		c, err := s.Forget.Choose(ctx, forget.Forget{Filter: catalog.Filter{Devices: []string{device}}, Policy: retention.Policy{Last: 1}})
 		if err != nil || len(c.Leave) != want {
 			t.Errorf("a policy for %s lets %d go, want %d: %v", device, len(c.Leave), want, err)
@@ -52,11 +52,11 @@ func TestDeviceFilterFollowsReplacements(t *testing.T) {
 		t.Errorf("latest is not the original, whose deletion is only requested: %v", err)
 	}
 	m.Forget(s, m.Owner(), second.ID())
-	s.SyncReleases(ctx)
+	s.Replica.SyncReleases(ctx)
 	if got, err := s.Catalog.Resolve(ctx, catalog.Latest, ofWeb); err != nil || got.ID() != newest {
 		t.Errorf("latest is not the replacement: %v", err)
 	}
-	if err := os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0); err != nil {
+	if err := os.Truncate(filepath.Join(s.Replica.Home.VaultDir(s.Replica.Profile.Name), "signed"), 0); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Catalog.Resolve(ctx, catalog.Latest, ofWeb); !errors.Is(err, catalog.ErrForeign) {

@@ -91,7 +91,7 @@ func TestForeignReplacementNeedsItsOwnName(t *testing.T) {
 	k := backuprun.CarryOf(v, snapshot.Compacted, nil)
 	k.Info.Host += "-other"
 	foreign, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
-	if err := errors.Join(err, os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)); err != nil {
+	if err := errors.Join(err, os.Truncate(filepath.Join(s.Replica.Home.VaultDir(s.Replica.Profile.Name), "signed"), 0)); err != nil {
 		t.Fatal(err)
 	}
 	if got := runCopy(t, s, to, carry.Selection{Filter: catalog.Filter{Hosts: []string{good.Snapshot.Host}}}); got != [3]int{1, 0, 0} {
@@ -158,7 +158,7 @@ func TestRewriteFinishesItsLastRequest(t *testing.T) {
 	expect("secret", 2)
 	m.Forget(s, m.Owner(), naming.ID()) // as routine expiry does with the older ones
 	m.RequestDeletion(s, sharing.ID())
-	s.SyncReleases(ctx)
+	s.Replica.SyncReleases(ctx)
 	expect("secret", 1)
 	expect("another", 0)
 }

@@ -35,7 +35,7 @@ var (
 
 // list returns the chosen snapshots, oldest first.
 func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snapshot, error) {
-	if err := s.CheckRead(); err != nil {
+	if err := s.Replica.CheckRead(); err != nil {
 		return nil, err
 	}
 	if len(sel.Refs) == 0 {
@@ -62,9 +62,9 @@ func (sel Selection) names(snap catalog.Snapshot) bool {
 func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 	switch {
 	case sel.names(snap):
-	case s.History.Revoked[snap.Link.Entry.Lane], snap.Info.Carried != nil && s.History.Revoked[snap.Info.Carried.Lane]:
+	case s.Replica.History.Revoked[snap.Link.Entry.Lane], snap.Info.Carried != nil && s.Replica.History.Revoked[snap.Info.Carried.Lane]:
 		return errRevoked
-	case snap.SpeaksForAnother() && s.IsForeign(snap.Link.CID):
+	case snap.SpeaksForAnother() && s.Replica.IsForeign(snap.Link.CID):
 		return errForeign
 	}
 	return nil
@@ -73,5 +73,5 @@ func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 // madeHere reports whether this machine has signed a snapshot, as of FindForeign. What others say they have
 // carried proves nothing, even with this device's key.
 func madeHere(s *vault.Session, snap catalog.Snapshot) bool {
-	return snap.Link.Entry.Lane == s.Device() && !s.IsForeign(snap.Link.CID)
+	return snap.Link.Entry.Lane == s.Replica.Device() && !s.Replica.IsForeign(snap.Link.CID)
 }

@@ -61,7 +61,7 @@ type pair struct{ from, to catalog.Snapshot }
 // that have a replacement, and those whose copies were deleted: the destination has its own keep policy.
 // That policy learns of the source's revocations here.
 func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Copy, error) {
-	if from.Vault() == to.Vault() {
+	if from.Replica.Vault() == to.Replica.Vault() {
 		return nil, ErrSameVault
 	}
 	return planCopy(ctx, from, to, sel)
@@ -83,7 +83,7 @@ func planCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		return nil, err
 	}
 	if named || slices.ContainsFunc(all, func(snap catalog.Snapshot) bool { return snap.Info.Carried != nil }) {
-		from.FindForeign()
+		from.Replica.FindForeign()
 	}
 	revoked := revokedIn(from, to)
 	replaced := superseded(from, all, sel.asDeleted(ctx, from, chosen), revoked)
@@ -99,7 +99,7 @@ func planCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && replaced[snap.Link.CID]:
 			if sel.everything {
-				from.Warn("snapshot %.8s stays behind, because another version of the same backup is carried", snap.ID())
+				from.Replica.Warn("snapshot %.8s stays behind, because another version of the same backup is carried", snap.ID())
 			}
 		case !named && snap.Info.Partial && !wanted[snap.Link.CID]:
 			c.Checkpoints++
@@ -127,7 +127,7 @@ func planCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 func (c *Copy) findPairs(all []catalog.Snapshot, there map[string][]catalog.Snapshot) {
 	for _, snap := range all {
 		for _, made := range there[snap.Original()] {
-			if made.Info.CarriedFrom() == snap.ID() && !c.to.Releases.IsForgotten(made.Link.CID) {
+			if made.Info.CarriedFrom() == snap.ID() && !c.to.Replica.Releases.IsForgotten(made.Link.CID) {
 				c.pairs = append(c.pairs, pair{snap, made})
 			}
 		}
@@ -151,7 +151,7 @@ func (c *Copy) skipUndecided(sel Selection, all []catalog.Snapshot, replaced map
 func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[string][]catalog.Snapshot, error) {
 	vouched := Vouched(ctx, s, true)
 	f := catalog.Filter{Objects: true, Brief: true, Also: map[ident.CID]bool{}}
-	for _, l := range s.History.Lanes[s.Device()] {
+	for _, l := range s.Replica.History.Lanes[s.Replica.Device()] {
 		f.Also[l.CID] = deletedToo
 	}
 	all, err := Selection{Filter: f}.list(ctx, s)
@@ -274,7 +274,7 @@ func (c *Copy) one(ctx context.Context, b backuprun.Backup, snap catalog.Snapsho
 	if c.gaps != nil && len(snap.Info.Losses) > 0 { // a move carries those that are open
 		accepted, err := c.from.Catalog.Acceptance(ctx, snap.Link.Entry.Lane, snap.Link.Entry.Source)
 		if err != nil {
-			c.from.Warn("losses that were accepted may raise their alarm again: %v", err)
+			c.from.Replica.Warn("losses that were accepted may raise their alarm again: %v", err)
 		}
 		info.Losses = append(info.Losses, accepted.Open(snap.Info.Losses)...)
 	}
@@ -300,11 +300,11 @@ func (c *Copy) one(ctx context.Context, b backuprun.Backup, snap catalog.Snapsho
 // earlier opens the last copy of the snapshot, or else of the same source; nil if there is none. One that another
 // machine has made with this device's key could give any file any content.
 func (c *Copy) earlier(ctx context.Context, snap catalog.Snapshot) (_ *snapshot.EarlierCopy, end func()) {
-	c.to.FindForeign()
+	c.to.Replica.FindForeign()
 	isOwn := func(p pair) bool { return p.from.Link.CID == snap.Link.CID && p.incomplete() }
 	again := slices.ContainsFunc(c.pairs, isOwn)
 	for _, p := range slices.Backward(c.pairs) {
-		if !p.from.SameSource(snap) || again && !isOwn(p) || c.to.IsForeign(p.to.Link.CID) {
+		if !p.from.SameSource(snap) || again && !isOwn(p) || c.to.Replica.IsForeign(p.to.Link.CID) {
 			continue
 		}
 		from, err := c.from.Catalog.Read(ctx, p.from, &c.Fetched)

@@ -229,7 +229,7 @@ func TestFalseCopyCountsNeitherDeletedNorRewritten(t *testing.T) {
 	runCopy(t, archive, third, carry.Selection{})
 	clienttest.CarryNamed(t, third, catalog.Latest, snapshot.Rewritten, "secret")
 	archivist.Forget(archive, archivist.Owner(), catalog.Latest)
-	archive.SyncReleases(t.Context())
+	archive.Replica.SyncReleases(t.Context())
 	if _, err := shop.Registry.RevokeDevice(t.Context(), m.Kit.Entropy, "till"); err != nil {
 		t.Fatal(err)
 	}

@@ -20,19 +20,19 @@ func (c *Copy) passHolds(ctx context.Context, pairs []pair) error {
 	}
 	weakened := false
 	for i, h := range wanted {
-		if ledger.CheckHoldDate(c.to.Charter(), ledger.Hold{Until: ledger.Millis(h.Until), Strict: h.Strict}, c.to.Options.Now()) != nil {
+		if ledger.CheckHoldDate(c.to.Replica.Charter(), ledger.Hold{Until: ledger.Millis(h.Until), Strict: h.Strict}, c.to.Replica.Options.Now()) != nil {
 			wanted[i].Strict, weakened = false, true
 		}
 	}
-	name := c.to.Name()
+	name := c.to.Replica.Name()
 	switch _, err := c.to.Hold(ctx, wanted); {
 	case errors.Is(err, vault.ErrNoHolds):
-		c.to.Warn("copies of held snapshots are not held in vault %s, which has a charter of version 1; "+
+		c.to.Replica.Warn("copies of held snapshots are not held in vault %s, which has a charter of version 1; "+
 			"upgrade it, then repeat the copy: holdfast vault change --upgrade --vault %s --phrase-file KIT", name, name)
 	case err != nil:
 		return err
 	case weakened:
-		c.to.Warn("strict holds are plain ones in vault %s, which allows none that long; "+
+		c.to.Replica.Warn("strict holds are plain ones in vault %s, which allows none that long; "+
 			"raise its limit, then repeat the copy: holdfast vault change --strict-holds TIME --vault %s --phrase-file KIT", name, name)
 	}
 	return nil
@@ -41,7 +41,7 @@ func (c *Copy) passHolds(ctx context.Context, pairs []pair) error {
 // wantedHolds returns the holds that copies lack. A copy that is out of reach, or whose deletion is
 // requested, gets none: it must remain possible to delete it.
 func (c *Copy) wantedHolds(ctx context.Context, pairs []pair) (wanted []vault.Hold, err error) {
-	kept, there, skipped := c.from.History.Kept(), c.to.History.Kept(), map[ident.CID]bool{}
+	kept, there, skipped := c.from.Replica.History.Kept(), c.to.Replica.History.Kept(), map[ident.CID]bool{}
 	for _, k := range c.Skipped {
 		skipped[k.Snapshot.Link.CID] = true
 	}
@@ -49,7 +49,7 @@ func (c *Copy) wantedHolds(ctx context.Context, pairs []pair) (wanted []vault.Ho
 		for _, h := range vault.HoldsLike(p.to.Link.CID, kept[p.from.Link.CID]) {
 			has := there[h.Snapshot]
 			adds := has.With(ledger.Hold{Until: ledger.Millis(h.Until), Strict: h.Strict}) != has
-			if adds && h.Until.After(c.to.Options.Now()) && !skipped[p.from.Link.CID] && !(h.Strict && c.NotStrict[p.from.Link.CID]) {
+			if adds && h.Until.After(c.to.Replica.Options.Now()) && !skipped[p.from.Link.CID] && !(h.Strict && c.NotStrict[p.from.Link.CID]) {
 				wanted = append(wanted, h)
 			}
 		}

@@ -54,8 +54,8 @@ func TestLatestNamesNoThiefsSnapshot(t *testing.T) {
 	for _, s := range []*vault.Session{from, to, third} {
 		genuine, err := s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{})
 		must(err)
-		path := filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed")
-		s.FindForeign()
+		path := filepath.Join(s.Replica.Home.VaultDir(s.Replica.Profile.Name), "signed")
+		s.Replica.FindForeign()
 		before, err := os.ReadFile(path)
 		must(err)
 		if s == third { // an ordinary backup under the same host name

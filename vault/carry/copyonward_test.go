@@ -82,10 +82,10 @@ func TestCopyOfATagThatCameBack(t *testing.T) {
 	tag(to, remove, 0)
 	tag(from, add, 1)
 	archivist.Forget(to, archivist.Owner(), catalog.Latest)
-	to.SyncReleases(ctx)
+	to.Replica.SyncReleases(ctx)
 	var warned atomic.Bool
-	to.Flush()
-	to.Options.Warn = func(text string) { warned.CompareAndSwap(false, strings.Contains(text, "lacks the tags")) }
+	to.Replica.Flush()
+	to.Replica.Options.Warn = func(text string) { warned.CompareAndSwap(false, strings.Contains(text, "lacks the tags")) }
 	runCopy(t, from, to, carry.Selection{Refs: []string{id}})
 	if tags := latest(to).Info.Tags; len(tags) != 0 || !warned.Load() {
 		t.Errorf("the new copy has tags %q; warned: %v", tags, warned.Load())

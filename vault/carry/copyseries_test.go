@@ -107,9 +107,9 @@ func TestCopyPassesHoldsOn(t *testing.T) {
 		"version 1": {1, 0, ledger.Kept{}, "--upgrade"},
 	} {
 		to, warned := clienttest.CreateWith(t, n, func(c *vault.CreateOptions) { c.Version, c.StrictHolds = row.version, row.strict }).ReadyToCarry(), ""
-		to.Options.Warn = func(text string) { warned += text }
+		to.Replica.Options.Warn = func(text string) { warned += text }
 		runCopy(t, from, to, carry.Selection{})
-		got := to.History.Kept()[allSnapshots(t, to)[0].Link.CID]
+		got := to.Replica.History.Kept()[allSnapshots(t, to)[0].Link.CID]
 		if got != row.want || !strings.Contains(warned, row.warning) || row.warning == "" && warned != "" {
 			t.Errorf("%s: the copy is kept as %+v, with the warning %q", name, got, warned)
 		}
@@ -122,7 +122,7 @@ func TestCopyPassesHoldsOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	runCopy(t, from, to, carry.Selection{})
-	if got := to.History.Kept()[allSnapshots(t, to)[0].Link.CID]; got.Until != ledger.Millis(until) {
+	if got := to.Replica.History.Kept()[allSnapshots(t, to)[0].Link.CID]; got.Until != ledger.Millis(until) {
 		t.Errorf("an earlier copy is kept as %+v after the hold was extended", got)
 	}
 }
@@ -150,7 +150,7 @@ func TestHoldMadeWhileARequestWaitsReachesTheReplacement(t *testing.T) {
 	if _, err := s.Requests.CarryOut(ctx, cases[0]); err != nil {
 		t.Fatal(err)
 	}
-	s.SyncReleases(ctx)
+	s.Replica.SyncReleases(ctx)
 	if held, err := s.Catalog.Held(ctx); err != nil || len(held) != 1 || held[0].ID() != made {
 		t.Errorf("%d snapshots are held, and not just the replacement: %v", len(held), err)
 	}

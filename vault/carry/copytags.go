@@ -19,7 +19,7 @@ type StaleTags struct {
 // passed on: a stolen device of the source could otherwise steer the destination's keep policy.
 func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
 	retagged := false
-	for _, lane := range c.from.History.Lanes {
+	for _, lane := range c.from.Replica.History.Lanes {
 		retagged = retagged || slices.ContainsFunc(lane, history.Link.IsTagRecord)
 	}
 	if !retagged {
@@ -36,7 +36,7 @@ func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
 			return nil, err
 		}
 		first := c.origins.arrival(ctx, made)
-		if !first.Open || c.to.ProveTime(ctx, &first.Link) != nil {
+		if !first.Open || c.to.Replica.ProveTime(ctx, &first.Link) != nil {
 			first = made
 		}
 		_, since := catalog.TagEdit{Clear: true, Add: p.from.Info.Tags}.On(first)
@@ -71,12 +71,12 @@ func (c *Copy) warnUntagged(ctx context.Context, fresh []pair) {
 		copies = append(copies, p.to)
 	}
 	if err := c.to.Catalog.UpdateTags(ctx, copies); err != nil {
-		c.to.Warn("the tags of the new copies were not compared: %v", err)
+		c.to.Replica.Warn("the tags of the new copies were not compared: %v", err)
 	}
 	for i, made := range copies {
 		if _, lost := (catalog.TagEdit{Add: fresh[i].from.Info.Tags}).On(made); len(lost.Add) > 0 {
-			c.to.Warn("copy %.8s lacks the tags %q, which were removed from an earlier copy; if keep rules need them: holdfast tag --vault %s %.8s --add TAG",
-				made.ID(), lost.Add, c.to.Profile.Name, made.ID())
+			c.to.Replica.Warn("copy %.8s lacks the tags %q, which were removed from an earlier copy; if keep rules need them: holdfast tag --vault %s %.8s --add TAG",
+				made.ID(), lost.Add, c.to.Replica.Profile.Name, made.ID())
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (c *Copy) notePresent(snap catalog.Snapshot, there []catalog.Snapshot) {
 	c.Present++
 	before := len(c.present)
 	for _, made := range there {
-		if !c.to.Releases.IsForgotten(made.Link.CID) {
+		if !c.to.Replica.Releases.IsForgotten(made.Link.CID) {
 			c.present = append(c.present, pair{snap, made})
 		}
 	}

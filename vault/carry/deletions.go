@@ -44,13 +44,13 @@ func openRequests(cases []requests.Case) map[ident.CID]ident.CID {
 
 // renew applies the present requests, vetoes and holds to the findings, and removes those of deleted snapshots.
 func (r *Rewrite) renew(ctx context.Context) error {
-	r.s.Flush()
+	r.s.Replica.Flush()
 	asked, vetoed, err := Deletions(ctx, r.s)
 	if err != nil {
 		return err
 	}
-	r.s.SyncReleases(ctx) // afterwards, so that a request which is carried out in between shows in one of the two
-	deleted, held := r.s.Releases.IsForgotten, StrictHolds(r.s)
+	r.s.Replica.SyncReleases(ctx) // afterwards, so that a request which is carried out in between shows in one of the two
+	deleted, held := r.s.Replica.Releases.IsForgotten, StrictHolds(r.s)
 	r.Findings = slices.DeleteFunc(r.Findings, func(f *Finding) bool { return deleted(f.Snapshot.Link.CID) })
 	for _, f := range r.With(Replace, Replaced, Drop, Asked) {
 		f.Request = asked[f.Snapshot.Link.CID]

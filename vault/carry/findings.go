@@ -154,8 +154,8 @@ type numbered struct {
 func (r *Rewrite) loadIndex(ctx context.Context) (lanes []segments.Numbered, err error) {
 	reader := r.s.Content.Reader(nil)
 	defer reader.Close()
-	for _, lane := range r.s.DeviceLanes() {
-		n, missing, err := r.s.Content.LoadIndex(ctx, reader, lane, r.s.History.Height(lane))
+	for _, lane := range r.s.Replica.DeviceLanes() {
+		n, missing, err := r.s.Content.LoadIndex(ctx, reader, lane, r.s.Replica.History.Height(lane))
 		if err != nil {
 			return nil, fmt.Errorf("read the index: %w", err)
 		}
@@ -170,7 +170,7 @@ func (r *Rewrite) bar(secret *secrets) error {
 		if !goes {
 			continue
 		}
-		places, err := r.s.Index.Places(seal.KindData, id)
+		places, err := r.s.Replica.Index.Places(seal.KindData, id)
 		if err != nil {
 			return err
 		}

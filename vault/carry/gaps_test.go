@@ -110,7 +110,7 @@ func (m moving) expectLatest(lacks []string, files ...string) {
 	if got, more := snap.Info.Missing(); more || len(got) != len(lacks) || len(got) > 0 && got[0] != snapshot.PathIn(lacks[0]) {
 		m.t.Errorf("the copy lacks %q, want %q", got, lacks)
 	}
-	if s.History.Kept()[snap.Link.CID].Until == 0 {
+	if s.Replica.History.Kept()[snap.Link.CID].Until == 0 {
 		m.t.Error("the copy is not held")
 	}
 	for _, file := range files {

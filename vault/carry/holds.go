@@ -20,8 +20,8 @@ import (
 // Sync. Such a snapshot gets no replacement: that would only take more space.
 func StrictHolds(s *vault.Session) map[ident.CID]error {
 	held := map[ident.CID]error{}
-	for id, kept := range s.History.Kept() {
-		if until := kept.Against(ledger.RequestRelease); s.Options.Now().Before(until) {
+	for id, kept := range s.Replica.History.Kept() {
+		if until := kept.Against(ledger.RequestRelease); s.Replica.Options.Now().Before(until) {
 			held[id] = fmt.Errorf("it %w until %s", requests.ErrHeld, typed.FormatTime(until))
 		}
 	}
@@ -35,7 +35,7 @@ type Replacement struct{ Old, New ident.CID }
 // the deletion of an original is requested, and adds nothing when it is repeated.
 func PassHolds(ctx context.Context, s *vault.Session, all []Replacement) error {
 	var wanted []vault.Hold
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	for _, r := range all {
 		wanted = append(wanted, vault.HoldsLike(r.New, kept[r.Old])...)
 	}
@@ -80,9 +80,9 @@ func PassLateHolds(ctx context.Context, s *vault.Session, held []catalog.Snapsho
 // PassHoldsBefore is PassLateHolds before a request is carried out: a job, or a device that cannot read, may
 // have held its targets meanwhile. It does nothing without full rights.
 func PassHoldsBefore(ctx context.Context, s *vault.Session, k requests.Case) error {
-	kept := s.History.Kept()
-	isHeld := func(id ident.CID) bool { return s.Options.Now().Before(ledger.Time(kept[id].Until)) }
-	if s.Rights() != ledger.Full || !k.State.Open() || !slices.ContainsFunc(k.Request.Targets, isHeld) {
+	kept := s.Replica.History.Kept()
+	isHeld := func(id ident.CID) bool { return s.Replica.Options.Now().Before(ledger.Time(kept[id].Until)) }
+	if s.Replica.Rights() != ledger.Full || !k.State.Open() || !slices.ContainsFunc(k.Request.Targets, isHeld) {
 		return nil
 	}
 	held, err := s.Catalog.Held(ctx)

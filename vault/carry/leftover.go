@@ -44,8 +44,8 @@ func (r *Rewrite) retiredEarlier(ctx context.Context) (out []numbered, err error
 	if err != nil || len(sets) == 0 {
 		return nil, err
 	}
-	for _, lane := range r.s.DeviceLanes() {
-		all, err := segments.OfLane(ctx, r.s.Replica, lane, r.s.History.Height(lane))
+	for _, lane := range r.s.Replica.DeviceLanes() {
+		all, err := segments.OfLane(ctx, r.s.Replica, lane, r.s.Replica.History.Height(lane))
 		if err != nil {
 			return nil, err
 		}
@@ -66,7 +66,7 @@ func (r *Rewrite) deletedOriginals(ctx context.Context) (sets []ledger.Set, err 
 	for _, f := range r.Findings {
 		info := f.Snapshot.Info
 		old, known := entries[info.CarriedFrom()]
-		if !known || info.Carried.Why != snapshot.Rewritten || !madeHere(r.s, f.Snapshot) || !r.s.Releases.IsForgotten(old.link.CID) ||
+		if !known || info.Carried.Why != snapshot.Rewritten || !madeHere(r.s, f.Snapshot) || !r.s.Replica.Releases.IsForgotten(old.link.CID) ||
 			info.Omitted == nil || !slices.ContainsFunc(info.Omitted.Paths, excluded) {
 			continue
 		}

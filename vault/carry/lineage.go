@@ -21,8 +21,8 @@ type entryIn struct {
 func newLineage(vaults ...*vault.Session) lineage {
 	all := lineage{}
 	for _, s := range vaults {
-		for _, lane := range s.DeviceLanes() {
-			for _, l := range s.History.Lanes[lane] {
+		for _, lane := range s.Replica.DeviceLanes() {
+			for _, l := range s.Replica.History.Lanes[lane] {
 				all[l.CID.Hex()] = entryIn{s, l}
 			}
 		}
@@ -34,7 +34,7 @@ func newLineage(vaults ...*vault.Session) lineage {
 // between it and its original, as far as those can be read. A rewrite, compaction or copy repeats any origin
 // that a thief claims. A copy on the way passes only with copiesToo.
 func Vouched(ctx context.Context, s *vault.Session, copiesToo bool) func(catalog.Snapshot) bool {
-	s.FindForeign()
+	s.Replica.FindForeign()
 	all := newLineage(s)
 	return func(snap catalog.Snapshot) bool {
 		original := snap.Original()

@@ -38,12 +38,12 @@ func (sel Selection) checkpoints(s *vault.Session, all []catalog.Snapshot) map[i
 		lane ident.PublicKey
 		id   [16]byte
 	}
-	wanted, newest, kept := map[ident.CID]bool{}, map[source]catalog.Snapshot{}, s.History.Kept()
+	wanted, newest, kept := map[ident.CID]bool{}, map[source]catalog.Snapshot{}, s.Replica.History.Kept()
 	for _, snap := range all {
 		if of := (source{snap.Link.Entry.Lane, snap.Link.Entry.Source}); snap.Link.Entry.Height > newest[of].Link.Entry.Height {
 			newest[of] = snap
 		}
-		wanted[snap.Link.CID] = s.Options.Now().Before(ledger.Time(kept[snap.Link.CID].Until))
+		wanted[snap.Link.CID] = s.Replica.Options.Now().Before(ledger.Time(kept[snap.Link.CID].Until))
 	}
 	for _, snap := range newest {
 		if k := snap.Info.Carried; k == nil || !k.Unfinished { // that of a carrying has no files

@@ -29,7 +29,7 @@ func (all lineage) copiesOf(ctx context.Context, snap catalog.Snapshot, there []
 }
 
 func (all lineage) deleted(snap catalog.Snapshot) bool {
-	return all[snap.ID()].vault.Releases.IsForgotten(snap.Link.CID)
+	return all[snap.ID()].vault.Replica.Releases.IsForgotten(snap.Link.CID)
 }
 
 // ancestry returns the IDs of a snapshot and of those that it was made of.

@@ -64,9 +64,9 @@ func (r *readBack) isNew(id seal.ChunkID) bool {
 }
 
 func (r *readBack) snapshot(ctx context.Context, s *vault.Session, l history.Link) error {
-	lane := s.History.Lanes[l.Entry.Lane]
+	lane := s.Replica.History.Lanes[l.Entry.Lane]
 	i, found := slices.BinarySearchFunc(lane, l, func(a, b history.Link) int { return int(a.Entry.Height - b.Entry.Height) })
-	if !found || lane[i].CID != l.CID || s.Releases.IsForgotten(l.CID) {
+	if !found || lane[i].CID != l.CID || s.Replica.Releases.IsForgotten(l.CID) {
 		return catalog.ErrNoSnapshot
 	}
 	snap, err := s.Catalog.Open(ctx, lane[i])

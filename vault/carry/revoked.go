@@ -12,22 +12,22 @@ import (
 // passRevocations tells the destination's keep policies of the source's revoked devices, and warns once of
 // each that has copies there. It can only make a policy keep more.
 func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapshot) error {
-	added, err := to.Forget.NoteRevoked(from.History.Revoked)
+	added, err := to.Forget.NoteRevoked(from.Replica.History.Revoked)
 	if err != nil {
-		return fmt.Errorf("keep rules of vault %s may count copies of a revoked device's snapshots: %w", to.Profile.Name, err)
+		return fmt.Errorf("keep rules of vault %s may count copies of a revoked device's snapshots: %w", to.Replica.Profile.Name, err)
 	}
 	copied, vias := map[ident.PublicKey]bool{}, map[string]bool{}
 	for _, versions := range there {
 		for _, made := range versions {
-			if c := made.Info.Carried; c != nil && !to.Releases.IsForgotten(made.Link.CID) {
+			if c := made.Info.Carried; c != nil && !to.Replica.Releases.IsForgotten(made.Link.CID) {
 				copied[c.Lane], vias[c.Via] = true, true
 			}
 		}
 	}
 	for _, device := range added {
 		if copied[device] || vias[catalog.Via(device.String())] {
-			to.Warn("device %s is revoked, so its copies in vault %s may include a thief's; keep rules on this machine now keep them all; restore and forget them by ID",
-				from.History.DeviceName(device), to.Profile.Name)
+			to.Replica.Warn("device %s is revoked, so its copies in vault %s may include a thief's; keep rules on this machine now keep them all; restore and forget them by ID",
+				from.Replica.History.DeviceName(device), to.Replica.Profile.Name)
 		}
 	}
 	return nil
@@ -41,7 +41,7 @@ func revokedIn(from, to *vault.Session) func(catalog.Snapshot) error {
 	err = cmp.Or(sourceErr, err)
 	return func(snap catalog.Snapshot) error {
 		switch {
-		case from.History.Revoked[snap.Link.Entry.Lane]:
+		case from.Replica.History.Revoked[snap.Link.Entry.Lane]:
 			return errRevoked
 		case snap.Info.Carried == nil:
 		case err != nil || inSource(snap) || inDestination(snap):

@@ -43,7 +43,7 @@ func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *
 
 func planRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *snapshot.Matcher, limit int) (*Rewrite, error) {
 	r := &Rewrite{Verifier: Verifier{s: s, exclude: exclude, barred: map[ident.CID]bool{}, needed: map[ident.CID]bool{}}}
-	s.FindForeign()
+	s.Replica.FindForeign()
 	if err := r.list(ctx, sel); err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (r *Rewrite) Run(ctx context.Context, b backuprun.Backup) error {
 		if err := r.renew(ctx); err != nil {
 			return err
 		}
-		if f.Action != Replace || r.s.Releases.IsForgotten(f.Snapshot.Link.CID) {
+		if f.Action != Replace || r.s.Replica.Releases.IsForgotten(f.Snapshot.Link.CID) {
 			continue // a replacement would undo its deletion
 		}
 		made, err := r.replace(ctx, b, f)
@@ -172,8 +172,8 @@ func (r *Rewrite) Run(ctx context.Context, b backuprun.Backup) error {
 	if err := r.CheckMargin(ctx); err != nil {
 		return err
 	}
-	r.s.Flush()
-	if _, err := r.s.Sync(ctx); err != nil { // for the holds that came during the run
+	r.s.Replica.Flush()
+	if _, err := r.s.Replica.Sync(ctx); err != nil { // for the holds that came during the run
 		return err
 	}
 	if err := r.renew(ctx); err != nil {
@@ -246,7 +246,7 @@ func Waits(s *vault.Session, old []catalog.Snapshot) (retained time.Time, coolin
 // OtherWriters names the other devices whose next backups may build on a segment with the data.
 func (r *Rewrite) OtherWriters() (names []string) {
 	for _, f := range r.Findings {
-		if snap := f.Snapshot; f.Shares && snap.Link.Entry.Lane != r.s.Device() && !r.s.History.Revoked[snap.Link.Entry.Lane] && !slices.Contains(names, snap.Device) {
+		if snap := f.Snapshot; f.Shares && snap.Link.Entry.Lane != r.s.Replica.Device() && !r.s.Replica.History.Revoked[snap.Link.Entry.Lane] && !slices.Contains(names, snap.Device) {
 			names = append(names, snap.Device)
 		}
 	}

@@ -31,7 +31,7 @@ func (c *Copy) findSeries(ctx context.Context, all []catalog.Snapshot, there map
 	c.series = map[[16]byte]series{}
 	for original, versions := range there {
 		for _, made := range versions {
-			if k := made.Info.Carried; made.Maker() != c.to.Device() || !made.FromMaker() || k != nil && k.Unfinished {
+			if k := made.Info.Carried; made.Maker() != c.to.Replica.Device() || !made.FromMaker() || k != nil && k.Unfinished {
 				continue
 			}
 			s := c.series[made.Link.Entry.Source]
@@ -52,8 +52,8 @@ func (c *Copy) describe(snap catalog.Snapshot) (snapshot.Snapshot, [16]byte) {
 	if info.Carried.SameDevice(&snapshot.Carried{}) && !c.mayJoin(snap) {
 		info = carriedApart(snap)
 	}
-	if k := info.Carried; k.Via != "" || !k.Lane.IsZero() && k.Lane != c.to.Device() {
-		source = snapshot.SourceID(c.to.Profile.Keys, k.Lane.String()+k.Via, []string{string(source[:])})
+	if k := info.Carried; k.Via != "" || !k.Lane.IsZero() && k.Lane != c.to.Replica.Device() {
+		source = snapshot.SourceID(c.to.Replica.Profile.Keys, k.Lane.String()+k.Via, []string{string(source[:])})
 	}
 	return info, source
 }
@@ -71,7 +71,7 @@ func (c *Copy) sourceOf(snap catalog.Snapshot) [16]byte {
 	if snap.Info.Within {
 		paths = []string{snap.ListID()}
 	}
-	return snapshot.SourceID(c.to.Profile.Keys, snap.Info.Host, paths)
+	return snapshot.SourceID(c.to.Replica.Profile.Keys, snap.Info.Host, paths)
 }
 
 // carriedApart describes a copy that names the device of its original, even if that is this machine.

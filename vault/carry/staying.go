@@ -20,8 +20,8 @@ func CheckStaying(ctx context.Context, s *vault.Session, snapshots []history.Lin
 	if len(snapshots) == 0 {
 		return nil
 	}
-	s.Flush()
-	st, err := s.Sync(ctx) // a request counts only if its device is known
+	s.Replica.Flush()
+	st, err := s.Replica.Sync(ctx) // a request counts only if its device is known
 	var cases []requests.Case
 	if err == nil && st.Enough() == nil {
 		cases, st, err = s.Requests.CasesHeard(ctx)
@@ -32,9 +32,9 @@ func CheckStaying(ctx context.Context, s *vault.Session, snapshots []history.Lin
 	if err != nil {
 		return fmt.Errorf("check that the snapshots stay: %w", err)
 	}
-	s.SyncReleases(ctx) // afterwards, so that a request which is carried out in between shows in one of the two
+	s.Replica.SyncReleases(ctx) // afterwards, so that a request which is carried out in between shows in one of the two
 	asked := openRequests(cases)
-	if i := slices.IndexFunc(snapshots, func(l history.Link) bool { return asked[l.CID].Defined() || s.Releases.IsForgotten(l.CID) }); i >= 0 {
+	if i := slices.IndexFunc(snapshots, func(l history.Link) bool { return asked[l.CID].Defined() || s.Replica.Releases.IsForgotten(l.CID) }); i >= 0 {
 		return fmt.Errorf("check snapshot %.8s: %w", snapshots[i].CID.Hex(), ErrLeaving)
 	}
 	return nil

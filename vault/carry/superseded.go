@@ -48,7 +48,7 @@ func afterRequests(ctx context.Context, s *vault.Session, snaps []catalog.Snapsh
 	}
 	cases, st, err := s.Requests.CasesHeard(ctx)
 	if err = cmp.Or(err, st.Enough()); err != nil {
-		s.Warn("cannot tell whether a rewrite was vetoed, so originals are copied in place of their replacements: %v", err)
+		s.Replica.Warn("cannot tell whether a rewrite was vetoed, so originals are copied in place of their replacements: %v", err)
 		return snaps
 	}
 	asked, out := openRequests(cases), slices.Clone(snaps)

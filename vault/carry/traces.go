@@ -30,7 +30,7 @@ func (t *trace) add(id seal.ChunkID) {
 }
 
 func (r *Rewrite) tracesFile() statefile.File {
-	return statefile.RewriteTraces.In(r.s.Home.VaultDir(r.s.Profile.Name))
+	return statefile.RewriteTraces.In(r.s.Replica.Home.VaultDir(r.s.Replica.Profile.Name))
 }
 
 // readTraces returns the traces of files that are excluded again, and the others.

@@ -32,7 +32,7 @@ var (
 // and what is carried of its snapshot stays in its own source.
 func (r *Verifier) sameOrigin(old, made catalog.Snapshot) bool {
 	want, got := old.CarriedAs(snapshot.Rewritten).Carried, made.Info.Carried
-	return got != nil && cmp.Or(got.Lane, r.s.Device()) == want.Lane && got.Via == want.Via
+	return got != nil && cmp.Or(got.Lane, r.s.Replica.Device()) == want.Lane && got.Via == want.Via
 }
 
 // descends reports whether this machine has signed every step to made, from old or from what old was made of.
@@ -42,7 +42,7 @@ func (r *Verifier) descends(ctx context.Context, old, made catalog.Snapshot) boo
 		return true
 	}
 	if _, known := r.origins[made.ID()]; !known {
-		r.s.FindForeign()
+		r.s.Replica.FindForeign()
 		r.origins = newLineage(r.s)
 	}
 	return r.origins.carriedHereFrom(ctx, made, r.origins.ancestry(ctx, old))
@@ -76,8 +76,8 @@ func (r *Verifier) Verify(ctx context.Context, old, made catalog.Snapshot) error
 		return err
 	}
 	got, err := r.digest(ctx, made, nil, func(kind seal.Kind, id seal.ChunkID) error {
-		places, err := r.s.Index.Places(kind, id)
-		if err == nil && !slices.ContainsFunc(places, func(p index.Place) bool { return kept[p.Segment] && p.Lane == r.s.Device() }) {
+		places, err := r.s.Replica.Index.Places(kind, id)
+		if err == nil && !slices.ContainsFunc(places, func(p index.Place) bool { return kept[p.Segment] && p.Lane == r.s.Replica.Device() }) {
 			err = fmt.Errorf("%w: it does not keep chunk %v", ErrIncomplete, id)
 		}
 		return err
@@ -101,7 +101,7 @@ func (r *Verifier) Verify(ctx context.Context, old, made catalog.Snapshot) error
 func (r *Verifier) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident.CID]bool, error) {
 	reader := r.s.Content.Reader(nil)
 	defer reader.Close()
-	lane, _, err := r.s.Content.LoadIndex(ctx, reader, r.s.Device(), made.Link.Entry.Height) // a missing part shows as a missing chunk
+	lane, _, err := r.s.Content.LoadIndex(ctx, reader, r.s.Replica.Device(), made.Link.Entry.Height) // a missing part shows as a missing chunk
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 // checkBuckets looks up every chunk of the buckets and their holds, and reads a share of them. It syncs first: the rest
 // of a check can take hours, in which the gateway commits.
 func checkBuckets(ctx context.Context, s *vault.Session, o Options, h *Health) error {
-	st, err := s.Sync(ctx)
+	st, err := s.Replica.Sync(ctx)
 	if err != nil {
 		return err
 	}

@@ -97,7 +97,7 @@ const maxListed = 1000
 
 func newHealth(s *vault.Session) Health {
 	return Health{
-		Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}},
+		Worst: -1, reading: status.Reading{Began: s.Replica.Options.Now(), Shards: map[ident.CID][]status.Seen{}},
 		Kinds: datakind.NewReport(), short: bucketview.Short{}, unread: map[ident.CID]error{}, named: map[fileOfLane]int{},
 		sights: map[string][]status.Seen{}, walk: &steps.Step{},
 	}
@@ -107,7 +107,7 @@ func newHealth(s *vault.Session) Health {
 // lane. Sync has to be called before.
 func Run(ctx context.Context, s *vault.Session, o Options) (Health, error) {
 	h := newHealth(s)
-	if err := s.CheckGrant(); err != nil {
+	if err := s.Replica.CheckGrant(); err != nil {
 		return h, fmt.Errorf("check: %w", err)
 	}
 	r := checkReader(ctx, s)
@@ -140,7 +140,7 @@ func Run(ctx context.Context, s *vault.Session, o Options) (Health, error) {
 // checkContent looks into what the segments hold, by an index that is made for it from the
 // ledger.
 func checkContent(ctx context.Context, s *vault.Session, list *checklist, o Options, h *Health) error {
-	x := index.Temporary(s.IndexConfig())
+	x := index.Temporary(s.Replica.IndexConfig())
 	s.Content.Listed = &content.Listing{Index: x, Held: make(map[ident.CID]bool, list.count)}
 	defer func() {
 		s.Content.Listed = nil
@@ -151,7 +151,7 @@ func checkContent(ctx context.Context, s *vault.Session, list *checklist, o Opti
 	}
 	s.Content.Accused = &content.Accused{}
 	defer func() {
-		h.False = s.Content.Accused.List(s.History.DeviceName)
+		h.False = s.Content.Accused.List(s.Replica.History.DeviceName)
 		s.Content.Accused = nil
 	}()
 	if err := checkTrees(ctx, s, h); err != nil || o.ReadData <= 0 {

@@ -23,7 +23,7 @@ import (
 // checkClaims opens a part of all chunks that the lanes say they have stored, and
 // holds each against its keyed name.
 func checkClaims(ctx context.Context, s *vault.Session, part float64, h *Health) error {
-	for _, lane := range s.DeviceLanes() {
+	for _, lane := range s.Replica.DeviceLanes() {
 		if err := checkLane(ctx, s, lane, part, h); err != nil {
 			return fmt.Errorf("check claims of lane %s: %w", lane.Short(), err)
 		}
@@ -32,7 +32,7 @@ func checkClaims(ctx context.Context, s *vault.Session, part float64, h *Health)
 }
 
 func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, part float64, h *Health) error {
-	cfg := s.Content.ReaderConfig(nil, s.Holder)
+	cfg := s.Content.ReaderConfig(nil, s.Replica.Holder)
 	// A read that fails in this machine's index has checked nothing, and says nothing about the lane.
 	var failed atomic.Pointer[error]
 	note := func(err error) error {
@@ -54,7 +54,7 @@ func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, part
 	cfg.Prefers = func(segment ident.CID) bool { return listed[segment] }
 	r := object.NewReader(cfg)
 	defer r.Close()
-	links, err := segments.Held(ctx, s.Replica, lane, s.History.Height(lane))
+	links, err := segments.Held(ctx, s.Replica, lane, s.Replica.History.Height(lane))
 	if err != nil {
 		return err
 	}
@@ -62,9 +62,9 @@ func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, part
 	defer step.End()
 	for i, l := range links {
 		step.Set(int64(i))
-		segs, _ := s.History.Introduced.Get(l) // Held returns only entries that were read
+		segs, _ := s.Replica.History.Introduced.Get(l) // Held returns only entries that were read
 		meta := segs[len(segs)-1].CID
-		if l.IsBucketCommit() || s.Releases.Segments[meta] {
+		if l.IsBucketCommit() || s.Replica.Releases.Segments[meta] {
 			continue
 		}
 		x, err := r.Index(ctx, meta)
@@ -111,7 +111,7 @@ func checkIndex(ctx context.Context, s *vault.Session, r *object.Reader, lane id
 			continue
 		}
 		segment := x.Segments[c.Segment].Segment
-		if s.Releases.Segments[segment] {
+		if s.Replica.Releases.Segments[segment] {
 			continue // what a quorum has let go of accuses nobody
 		}
 		if _, known, err := s.Content.Listed.Segment(segment); segment.Defined() && err == nil && !known {

@@ -27,7 +27,7 @@ func TestCheckFailsWithItsIndex(t *testing.T) {
 	_, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}})
 	must(t, err)
 	h := newHealth(s)
-	x := index.Temporary(s.IndexConfig())
+	x := index.Temporary(s.Replica.IndexConfig())
 	s.Content.Listed = &content.Listing{Index: x}
 	must(t, checkTrees(t.Context(), s, &h))
 	must(t, checkClaims(t.Context(), s, 1, &h))

@@ -32,17 +32,17 @@ type checklist struct {
 
 func newChecklist(ctx context.Context, s *vault.Session, h *Health) (*checklist, error) {
 	list := &checklist{session: s}
-	s.Flush()
-	for _, lane := range s.DeviceLanes() {
-		h.Entries += int(s.History.Height(lane))
+	s.Replica.Flush()
+	for _, lane := range s.Replica.DeviceLanes() {
+		h.Entries += int(s.Replica.History.Height(lane))
 		if err := confirmLane(ctx, s, lane); err != nil {
 			return nil, fmt.Errorf("list segments: %w", err)
 		}
-		held, err := segments.Held(ctx, s.Replica, lane, s.History.Height(lane))
+		held, err := segments.Held(ctx, s.Replica, lane, s.Replica.History.Height(lane))
 		if err != nil {
 			return nil, fmt.Errorf("list segments: %w", err)
 		}
-		s.FetchBodies(ctx, held)
+		s.Replica.FetchBodies(ctx, held)
 		list.entries = append(list.entries, held...)
 	}
 	for row := range list.rows {
@@ -56,10 +56,10 @@ func newChecklist(ctx context.Context, s *vault.Session, h *Health) (*checklist,
 }
 
 func confirmLane(ctx context.Context, s *vault.Session, lane ident.PublicKey) error {
-	step := steps.Begin(ctx, "confirm", "record", s.History.Height(lane))
+	step := steps.Begin(ctx, "confirm", "record", s.Replica.History.Height(lane))
 	defer step.End()
-	for some := range slices.Chunk(s.History.Lanes[lane], confirmedAtOnce) {
-		if err := s.ConfirmBodies(ctx, some); err != nil {
+	for some := range slices.Chunk(s.Replica.History.Lanes[lane], confirmedAtOnce) {
+		if err := s.Replica.ConfirmBodies(ctx, some); err != nil {
 			return err
 		}
 		step.Add(int64(len(some)))
@@ -70,9 +70,9 @@ func confirmLane(ctx context.Context, s *vault.Session, lane ident.PublicKey) er
 // rows yields the segments as the history has them. It reads nothing.
 func (c *checklist) rows(yield func(history.PlacedRow) bool) {
 	for _, l := range c.entries {
-		for rest := c.session.History.Introduced.Entries[l.CID].Rows; len(rest) > 0; {
+		for rest := c.session.Replica.History.Introduced.Entries[l.CID].Rows; len(rest) > 0; {
 			var row history.PlacedRow
-			if row, rest = history.NextRow(rest); !c.session.Releases.Segments[row.Segment] && !yield(row) {
+			if row, rest = history.NextRow(rest); !c.session.Replica.Releases.Segments[row.Segment] && !yield(row) {
 				return
 			}
 		}
@@ -91,7 +91,7 @@ func (c *checklist) batches(ctx context.Context) iter.Seq2[[]index.Segment, erro
 				return
 			}
 			for _, seg := range segs {
-				if !c.session.Releases.Segments[seg.CID] {
+				if !c.session.Replica.Releases.Segments[seg.CID] {
 					batch = append(batch, seg)
 				}
 				if len(batch) < segmentsAtOnce {

@@ -67,7 +67,7 @@ func (f *Shortfall) add(ctx context.Context, r *object.Reader, segs []index.Segm
 	if err := checkSegments(ctx, s, r, segs, Options{}, &h); err != nil {
 		return err
 	}
-	rule := s.Rule()
+	rule := s.Inspector.Rule()
 	count := func(seg index.Segment, without func(ident.PublicKey) bool) (readable, safe bool) {
 		return weighSeen(s, rule, seg, h.reading.Shards[seg.CID], without)
 	}

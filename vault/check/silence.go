@@ -26,7 +26,7 @@ const checkPatience = 5 * time.Second
 func checkReader(ctx context.Context, s *vault.Session) *object.Reader {
 	q := &silence{nodes: map[ident.PublicKey]error{}}
 	reach := func(node ident.PublicKey) shardrpc.Holder {
-		return patient{s.Holder(node), node, q, func() bool { return ctx.Err() != nil }}
+		return patient{s.Replica.Holder(node), node, q, func() bool { return ctx.Err() != nil }}
 	}
 	return s.Content.ReaderOver(nil, reach)
 }

@@ -38,7 +38,7 @@ func checkTrees(ctx context.Context, s *vault.Session, h *Health) error {
 			continue
 		}
 		h.Closed = append(h.Closed, snap)
-		if !s.History.Revoked[snap.Link.Entry.Lane] {
+		if !s.Replica.History.Revoked[snap.Link.Entry.Lane] {
 			h.amiss++
 		}
 	}
@@ -52,7 +52,7 @@ func checkTrees(ctx context.Context, s *vault.Session, h *Health) error {
 	defer v.Close()
 	h.walk = steps.Begin(ctx, "walk", "item", 0)
 	var missing []error
-	for _, lane := range s.DeviceLanes() {
+	for _, lane := range s.Replica.DeviceLanes() {
 		absent, err := checkLaneTrees(ctx, s, v, lane, open, h)
 		if err != nil {
 			h.walk.End()
@@ -61,17 +61,17 @@ func checkTrees(ctx context.Context, s *vault.Session, h *Health) error {
 		missing = append(missing, absent...)
 	}
 	if h.walk.End(); len(missing) > 0 {
-		s.Warn("part of the index is out of reach%s", s.Options.Terms.Of(fmt.Sprintf(": %v", errors.Join(missing...)), ""))
+		s.Replica.Warn("part of the index is out of reach%s", s.Replica.Options.Terms.Of(fmt.Sprintf(": %v", errors.Join(missing...)), ""))
 	}
 	return nil
 }
 
 func checkLaneTrees(ctx context.Context, s *vault.Session, v *object.Reader, lane ident.PublicKey, open map[ident.CID]catalog.Snapshot, h *Health) (missing []error, err error) {
-	links, err := segments.Held(ctx, s.Replica, lane, s.History.Height(lane))
+	links, err := segments.Held(ctx, s.Replica, lane, s.Replica.History.Height(lane))
 	if err != nil {
 		return nil, err
 	}
-	s.FetchBodies(ctx, links)
+	s.Replica.FetchBodies(ctx, links)
 	p := content.Parts{Fetcher: s.Content, To: s.Content.Listed.Index, Reader: v, Entries: content.SnapshotsOf(links)}
 	walked := trees{}
 	h.isIndexAway = false

@@ -16,14 +16,14 @@ import (
 // StatusAfter returns the status that closes a check, and lowers the check's margins to it. A check can take
 // hours, so members are asked again. The standing is the one from before, unless too few members answer now.
 func StatusAfter(ctx context.Context, s *vault.Session, h *Health, standing poll.Standing) (status.Status, poll.Standing, error) {
-	now, err := s.Sync(ctx)
+	now, err := s.Replica.Sync(ctx)
 	if err != nil && !errors.Is(err, poll.ErrNetwork) {
 		return status.Status{}, standing, err
 	}
 	if err != nil || now.Enough() != nil {
 		standing, standing.Freshness = now, ledger.FreshUnknown
 	}
-	st, err := s.StatusWith(ctx, status.StatusSamples, &h.reading)
+	st, err := s.Inspector.StatusWith(ctx, status.StatusSamples, &h.reading)
 	if err == nil && st.Report.Segments > 0 {
 		h.lowerTo(st)
 	}

@@ -75,7 +75,7 @@ func (m *Merchant) Open() *vault.Session {
 func (m *Merchant) Synced() *vault.Session {
 	m.T.Helper()
 	s := m.Open()
-	if _, err := s.Sync(m.T.Context()); err != nil {
+	if _, err := s.Replica.Sync(m.T.Context()); err != nil {
 		m.T.Fatal(err)
 	}
 	return s

@@ -44,7 +44,7 @@ func (m *Merchant) Restore(ref, tree string) poll.Standing {
 	m.T.Helper()
 	s := m.Open()
 	defer s.Close()
-	st, err := s.Sync(m.T.Context())
+	st, err := s.Replica.Sync(m.T.Context())
 	if err != nil {
 		m.T.Fatal(err)
 	}

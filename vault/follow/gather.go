@@ -34,23 +34,23 @@ func Gather(ctx context.Context, s *vault.Session) (Facts, *network.List, error)
 	limited, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	up := slices.DeleteFunc(list.Nodes(), func(node ident.PublicKey) bool { return !round[node] })
-	fan.Each(up, networkrpc.AtOnce, func(node ident.PublicKey) { _, _ = s.Host.Greet(limited, node) }) // one that fails is unusable
+	fan.Each(up, networkrpc.AtOnce, func(node ident.PublicKey) { _, _ = s.Replica.Host.Greet(limited, node) }) // one that fails is unusable
 	f, err := factsOf(s, n)
 	if err != nil {
 		return f, nil, err
 	}
 	open, _ := s.Requests.OpenCases(ctx) // a change asks again, and names what it voids
 	for _, k := range open {
-		if next, ok := k.Successor(s.Charter()); ok {
+		if next, ok := k.Successor(s.Replica.Charter()); ok {
 			f.Requested = append(f.Requested, next)
 		}
 	}
 	reports := s.Holders.AskAudits(ctx)
-	for _, m := range s.Charter().Members {
+	for _, m := range s.Replica.Charter().Members {
 		h, _ := holders.Audited(reports, m.Node, s.Holders.MinAuditors())
 		// A node that has lost its disk still greets, so only an answer about the vault counts, as in a status.
 		answers := func(a poll.Answer[ledger.Heads]) bool { return a.Err == nil && a.Member.Node == m.Node }
-		if !slices.ContainsFunc(s.Heard(), answers) {
+		if !slices.ContainsFunc(s.Replica.Heard(), answers) {
 			f.addSilent(m.Node, h.State == ledger.HolderGone)
 		}
 	}
@@ -77,14 +77,14 @@ func (f *Facts) addEmptied(ch ledger.Charter, st status.Status) {
 func refresh(ctx context.Context, s *vault.Session) (*pass.Network, network.Round, error) {
 	first, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	n, round, err := pass.OfVault(first, s.Home.Dir, s.Host, s.Charter())
+	n, round, err := pass.OfVault(first, s.Replica.Home.Dir, s.Replica.Host, s.Replica.Charter())
 	if n == nil {
 		return nil, nil, err
 	}
 	if !answered(round) { // a silent member has used up the time in which the list was found
 		second, cancel := context.WithTimeout(ctx, askLimit)
 		defer cancel()
-		if round, err = n.Refresh(second, s.Host); !answered(round) {
+		if round, err = n.Refresh(second, s.Replica.Host); !answered(round) {
 			return nil, nil, err
 		}
 	}
@@ -103,9 +103,9 @@ func answered(round network.Round) bool {
 // factsOf returns what a session knows without asking. Only the declined operators can fail, and the rest holds even then.
 func factsOf(s *vault.Session, n *pass.Network) (Facts, error) {
 	f := Facts{Participants: n.List.Participants(), Self: n.Self}
-	f.Nodes = slices.DeleteFunc(s.Host.Known(), func(n p2p.Node) bool { return n.Seen.IsZero() })
+	f.Nodes = slices.DeleteFunc(s.Replica.Host.Known(), func(n p2p.Node) bool { return n.Seen.IsZero() })
 	f.Update(s)
-	f.Missed = missed(s.Home.Dir, s.Vault())
+	f.Missed = missed(s.Replica.Home.Dir, s.Replica.Vault())
 	var err error
 	f.Declined, err = s.Charters.Declined()
 	return f, err
@@ -113,8 +113,8 @@ func factsOf(s *vault.Session, n *pass.Network) (Facts, error) {
 
 // Update takes up the charter in force, and who can vote under it.
 func (f *Facts) Update(s *vault.Session) {
-	f.Chain, f.Now, f.Lost, f.Requested = s.Chain(), s.Options.Now(), nil, nil
-	for _, l := range s.Voters().Lost {
+	f.Chain, f.Now, f.Lost, f.Requested = s.Replica.Chain(), s.Replica.Options.Now(), nil, nil
+	for _, l := range s.Replica.Voters().Lost {
 		f.Lost = append(f.Lost, l.Operator)
 	}
 }
@@ -133,7 +133,7 @@ type Glance struct {
 func Begin(ctx context.Context, s *vault.Session) *Glance {
 	ctx, stop := context.WithCancel(ctx)
 	g := &Glance{session: s, begun: time.Now(), stop: stop, done: make(chan struct{})}
-	home, host, charter := s.Home.Dir, s.Host, s.Charter()
+	home, host, charter := s.Replica.Home.Dir, s.Replica.Host, s.Replica.Charter()
 	go func() {
 		defer close(g.done)
 		g.network, g.round, _ = pass.OfVault(ctx, home, host, charter) // a round that is cut short keeps what it has merged
@@ -162,7 +162,7 @@ func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed boo
 			f.addSilent(h.Node, h.State == ledger.HolderGone)
 		}
 	}
-	f.addEmptied(g.session.Charter(), st)
+	f.addEmptied(g.session.Replica.Charter(), st)
 	for _, p := range f.Participants {
 		if !f.hasAnswered(p.Key) && !slices.ContainsFunc(p.Nodes, func(node ident.PublicKey) bool { return g.round[node] }) {
 			f.Unheard = append(f.Unheard, p.Key)

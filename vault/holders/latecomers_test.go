@@ -76,8 +76,8 @@ func asks(p []byte, verb string) bool {
 // greetAll returns when all members have said hello, which may take several tries on a starved machine.
 func greetAll(t *testing.T, s *vault.Session) {
 	clienttest.Eventually(t, "all members greet", func() bool {
-		for _, member := range s.Charter().Members {
-			if _, err := s.Host.Greet(t.Context(), member.Node); err != nil {
+		for _, member := range s.Replica.Charter().Members {
+			if _, err := s.Replica.Host.Greet(t.Context(), member.Node); err != nil {
 				return false
 			}
 		}
@@ -105,13 +105,13 @@ func TestBackupNamesTheNodeThatHangsAndReportsTheTrueMargin(t *testing.T) {
 	for at, shards := range map[string]int{"heads": 3, "put": 3, "receipt": 3, "propose": 4} {
 		s := m.Open()
 		greetAll(t, s)
-		member := s.Charter().Members[0]
-		h := &oneHangs{Opener: rpc.Over[p2p.Stream](s.Host), node: member.Node, at: at}
-		s.Stragglers = straggler.New(h, 50*time.Millisecond)
-		s.ShardClient, s.LedgerClient = shardrpc.NewClient(h, shardrpc.Limits{}), ledgerrpc.NewClient(h, ledgerrpc.Limits{})
+		member := s.Replica.Charter().Members[0]
+		h := &oneHangs{Opener: rpc.Over[p2p.Stream](s.Replica.Host), node: member.Node, at: at}
+		s.Replica.Stragglers = straggler.New(h, 50*time.Millisecond)
+		s.Replica.ShardClient, s.Replica.LedgerClient = shardrpc.NewClient(h, shardrpc.Limits{}), ledgerrpc.NewClient(h, ledgerrpc.Limits{})
 		r := backUp(t, s, strings.NewReader(at))
 		// On a starved machine the grace may outlast the ordinary limit of the last request.
-		named := slices.Contains(r.Silent, member.Name) || at != "heads" && !s.Stragglers.PassedOver(member.Node)
+		named := slices.Contains(r.Silent, member.Name) || at != "heads" && !s.Replica.Stragglers.PassedOver(member.Node)
 		if r.Durability.MinShards != shards || r.Final.Acks != 3 || r.Outcome().Alarms() || !named {
 			t.Errorf("at %s: %+v, %d acks, silent: %v", at, r.Durability, r.Final.Acks, r.Silent)
 		}
@@ -133,10 +133,10 @@ func withLatecomer(t *testing.T) (s *vault.Session, late ident.PublicKey, heal i
 		t.Fatal(err)
 	}
 	s = m.Open()
-	s.Stragglers = straggler.New(&oneHangs{}, time.Minute)
+	s.Replica.Stragglers = straggler.New(&oneHangs{}, time.Minute)
 	clienttest.Eventually(t, "the other members greet", func() bool {
-		silent := slices.DeleteFunc(slices.Clone(s.Charter().Members), func(member ledger.Member) bool {
-			_, err := s.Host.Greet(t.Context(), member.Node)
+		silent := slices.DeleteFunc(slices.Clone(s.Replica.Charter().Members), func(member ledger.Member) bool {
+			_, err := s.Replica.Host.Greet(t.Context(), member.Node)
 			return err == nil
 		})
 		late = silent[0].Node
@@ -160,7 +160,7 @@ func TestNodeThatAnswersLateGetsItsShards(t *testing.T) {
 
 func TestEarlierShardsOfALatecomerCountOnlyIfItConfirmsThem(t *testing.T) {
 	s, late, heal := withLatecomer(t)
-	s.ShardClient = shardrpc.NewClient(confirmsNothing{rpc.Over[p2p.Stream](s.Host), late}, shardrpc.Limits{})
+	s.Replica.ShardClient = shardrpc.NewClient(confirmsNothing{rpc.Over[p2p.Stream](s.Replica.Host), late}, shardrpc.Limits{})
 	if r := backUp(t, s, io.MultiReader(strings.NewReader("first"), heal)); r.Durability.MinShards > 3 {
 		t.Errorf("%+v", r.Durability)
 	}

@@ -19,9 +19,9 @@ import (
 
 // HandOpinion hands a guardian's signed opinion to all members.
 func HandOpinion(ctx context.Context, s *vault.Session, stance ledger.Stance, opinion ident.Signed) error {
-	wait := poll.Wait{Enough: len(s.Charter().Members), Limit: poll.AskLimit}
-	answers := poll.Gather(ctx, s.Charter().Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
-		return struct{}{}, s.Member(m).Opine(ctx, s.Vault(), stance, opinion)
+	wait := poll.Wait{Enough: len(s.Replica.Charter().Members), Limit: poll.AskLimit}
+	answers := poll.Gather(ctx, s.Replica.Charter().Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
+		return struct{}{}, s.Replica.Member(m).Opine(ctx, s.Replica.Vault(), stance, opinion)
 	})
 	var failed error
 	for _, a := range answers {
@@ -60,7 +60,7 @@ func CertifyChange(t *testing.T, s *vault.Session, e seal.Entropy, c charters.Ch
 	if err != nil {
 		return ledger.Link{}, err
 	}
-	signed, err := s.Sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindCharter}, body)
+	signed, err := s.Replica.Sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindCharter}, body)
 	if err != nil {
 		return ledger.Link{}, err
 	}
@@ -82,16 +82,16 @@ func KeepUntold(t *testing.T, s *vault.Session, e seal.Entropy, c charters.Chang
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(s.Home.CacheDir(s.Vault()), "charters")
-	return errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, fmt.Sprint(s.Chain().Len()+1)), encoded, 0o600))
+	dir := filepath.Join(s.Replica.Home.CacheDir(s.Replica.Vault()), "charters")
+	return errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, fmt.Sprint(s.Replica.Chain().Len()+1)), encoded, 0o600))
 }
 
 // HalfUndo has two members take a release back, as a client does that is killed then.
 func HalfUndo(ctx context.Context, s *vault.Session, release ident.CID) error {
-	signed, err := ledger.SignUndo(s.Profile.Device, ledger.Undo{Vault: s.Vault(), Charter: s.Charter().CID(), Release: release, Clock: ledger.Millis(s.Options.Now())})
-	for _, m := range s.Charter().Members[:2] {
+	signed, err := ledger.SignUndo(s.Replica.Profile.Device, ledger.Undo{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Release: release, Clock: ledger.Millis(s.Replica.Options.Now())})
+	for _, m := range s.Replica.Charter().Members[:2] {
 		if err == nil {
-			_, err = s.Member(m).Undo(ctx, s.Vault(), signed)
+			_, err = s.Replica.Member(m).Undo(ctx, s.Replica.Vault(), signed)
 		}
 	}
 	return err
@@ -100,7 +100,7 @@ func HalfUndo(ctx context.Context, s *vault.Session, release ident.CID) error {
 // Met returns the operators of the nodes that this session has spoken to, or read of.
 func Met(s *vault.Session) map[ident.PublicKey]bool {
 	met := map[ident.PublicKey]bool{}
-	for _, n := range s.Host.Known() {
+	for _, n := range s.Replica.Host.Known() {
 		met[n.Certificate.Operator] = true
 	}
 	return met
@@ -109,26 +109,26 @@ func Met(s *vault.Session) map[ident.PublicKey]bool {
 // OfferKeysToOne has one member vote for an enrolment that gives a device the identity in force, as
 // a run does that is killed then and loses its draft. It returns the sealed keys.
 func OfferKeysToOne(t *testing.T, s *vault.Session, e seal.Entropy, device ident.PublicKey) []byte {
-	g := s.History.Grants[device]
-	sealed, err := local.SealKeys(e, s.Chain().Since(s.Vault()), g.Rights, g.Index)
+	g := s.Replica.History.Grants[device]
+	sealed, err := local.SealKeys(e, s.Replica.Chain().Since(s.Replica.Vault()), g.Rights, g.Index)
 	must(t, err)
-	body, err := ledger.EnrolBody{Grant: s.History.SignedGrants[device], Sealed: sealed}.Encode()
+	body, err := ledger.EnrolBody{Grant: s.Replica.History.SignedGrants[device], Sealed: sealed}.Encode()
 	must(t, err)
-	signed, err := s.Sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, body)
+	signed, err := s.Replica.Sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, body)
 	must(t, err)
 	entry, err := ledger.VerifyEntry(signed)
 	must(t, err)
 	at := PlaceOf(s, entry, 0)
 	proposal, err := ledger.SignProposal(e.OwnerKey(), ledger.Proposal{Place: at, Entry: entry.CID()})
 	must(t, err)
-	_, err = s.AskVote(t.Context(), s.Charter().Members[0], at, proposal, ledger.Link{V: 1, Entry: signed, Body: body})
+	_, err = s.Replica.AskVote(t.Context(), s.Replica.Charter().Members[0], at, proposal, ledger.Link{V: 1, Entry: signed, Body: body})
 	must(t, err)
 	return sealed
 }
 
 // PlaceOf returns the place of an entry at one attempt.
 func PlaceOf(s *vault.Session, e ledger.Entry, attempt int64) ledger.Place {
-	return ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: e.Lane, Height: e.Height, Attempt: attempt}
+	return ledger.Place{Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Lane: e.Lane, Height: e.Height, Attempt: attempt}
 }
 
 // Certificate collects all members' votes for a proposal.
@@ -137,12 +137,12 @@ func Certificate(t *testing.T, s *vault.Session, key ident.PrivateKey, p ledger.
 	proposal, err := ledger.SignProposal(key, p)
 	must(t, err)
 	var votes []ident.Signed
-	for _, m := range s.Charter().Members {
-		vote, err := s.AskVote(t.Context(), m, p.Place, proposal, l)
+	for _, m := range s.Replica.Charter().Members {
+		vote, err := s.Replica.AskVote(t.Context(), m, p.Place, proposal, l)
 		must(t, err)
 		votes = append(votes, vote)
 	}
-	cert, err := ledger.NewCertificate(votes, s.Charter())
+	cert, err := ledger.NewCertificate(votes, s.Replica.Charter())
 	must(t, err)
 	return cert
 }
@@ -151,8 +151,8 @@ func Certificate(t *testing.T, s *vault.Session, key ident.PrivateKey, p ledger.
 func Certify(t *testing.T, s *vault.Session, key ident.PrivateKey, p ledger.Proposal, l ledger.Link) ledger.Link {
 	t.Helper()
 	l.Cert = Certificate(t, s, key, p, l)
-	for _, m := range s.Charter().Members {
-		ack, err := s.Member(m).Certify(t.Context(), s.Vault(), l.Cert)
+	for _, m := range s.Replica.Charter().Members {
+		ack, err := s.Replica.Member(m).Certify(t.Context(), s.Replica.Vault(), l.Cert)
 		must(t, err)
 		l.Acks = append(l.Acks, ack)
 	}

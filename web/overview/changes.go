@@ -31,7 +31,7 @@ func (v Vault) Changes(ctx context.Context, bucket string, span time.Duration) (
 		return c, err
 	}
 	defer s.Close()
-	if err := s.CheckRead(); err != nil {
+	if err := s.Replica.CheckRead(); err != nil {
 		return c, err
 	}
 	authors := changes.Sums{}

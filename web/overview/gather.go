@@ -49,7 +49,7 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 		g.addRequests(ctx, found)
 		g.addPeople(found.Status)
 		g.addData(found)
-		g.Space = space.OfDisks(ctx, s.Home.Dir, found.Disks)
+		g.Space = space.OfDisks(ctx, s.Replica.Home.Dir, found.Disks)
 		g.addConcerns(found)
 		g.addLosses(ctx, found)
 		if v.News != nil {
@@ -60,7 +60,7 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return Facts{}, err
 	}
-	_ = v.keep(s.Profile, g.Facts) // without it, the next start only shows nothing at first
+	_ = v.keep(s.Replica.Profile, g.Facts) // without it, the next start only shows nothing at first
 	return g.Facts, nil
 }
 
@@ -152,7 +152,7 @@ func (g *gathering) addSnapshots(ctx context.Context, sources []catalog.Source) 
 	if err != nil {
 		return err
 	}
-	now, kept := g.s.Options.Now(), g.s.History.Kept()
+	now, kept := g.s.Replica.Options.Now(), g.s.Replica.History.Kept()
 	g.Snapshots, g.Sources, g.Growth = len(all), calendars(sources, all, now), growth(all)
 	for _, snap := range slices.Backward(all) {
 		if k := kept[snap.Link.CID]; ledger.Time(k.Until).After(now) {
@@ -165,15 +165,15 @@ func (g *gathering) addSnapshots(ctx context.Context, sources []catalog.Source) 
 }
 
 func (g *gathering) addPeople(st status.Status) {
-	ch := g.s.Charter()
-	g.Rights, g.Threshold, g.Terms = g.s.Rights(), int(ch.Threshold), ch.Terms()
-	for _, d := range g.s.History.Devices() {
+	ch := g.s.Replica.Charter()
+	g.Rights, g.Threshold, g.Terms = g.s.Replica.Rights(), int(ch.Threshold), ch.Terms()
+	for _, d := range g.s.Replica.History.Devices() {
 		g.Devices = append(g.Devices, Device{
 			Name: d.Grant.Name, Key: d.Grant.Device.String(), Rights: d.Grant.Rights, Last: d.Last,
-			Revoked: d.Revoked, This: d.Grant.Device == g.s.Device(),
+			Revoked: d.Revoked, This: d.Grant.Device == g.s.Replica.Device(),
 		})
 	}
-	for _, earlier := range g.s.Chain().Since(g.s.Vault()) {
+	for _, earlier := range g.s.Replica.Chain().Since(g.s.Replica.Vault()) {
 		for _, one := range earlier.Guardians {
 			if key := one.Key.String(); !slices.Contains(g.Served, key) {
 				g.Served = append(g.Served, key)

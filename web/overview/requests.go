@@ -48,11 +48,11 @@ func askedAt(k requests.Case, d requests.Deletion) time.Time {
 }
 
 func (g *gathering) requestOf(k requests.Case, d requests.Deletion) Request {
-	ch := g.s.Charter()
+	ch := g.s.Replica.Charter()
 	r := Request{
 		ID: k.ID(), Reason: k.Request.Reason, Kind: k.Request.Kind, State: shownState(k), Attention: k.NeedsAttention(), Snapshots: len(k.Request.Targets),
 		Approvals: namesOf(k.Approvals), Vetoes: namesOf(k.Vetoes),
-		Asked: askedAt(k, d), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Options.Now()),
+		Asked: askedAt(k, d), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Replica.Options.Now()),
 	}
 	if until, cools := k.CoolsUntil(ch); cools && k.State.Open() { // one that has ended may have waited under other rules
 		r.Cooled = slices.MaxFunc([]time.Time{until, k.RetainedUntil}, time.Time.Compare)
@@ -61,7 +61,7 @@ func (g *gathering) requestOf(k requests.Case, d requests.Deletion) Request {
 		r.Changes = visit.Changes(ch, next)
 	}
 	if k.Request.By != ch.Owner {
-		r.By = cmp.Or(g.s.History.DeviceName(k.Request.By), k.Request.By.Short())
+		r.By = cmp.Or(g.s.Replica.History.DeviceName(k.Request.By), k.Request.By.Short())
 	}
 	return r
 }

@@ -38,7 +38,7 @@ func (v Vault) synced(ctx context.Context, o local.Options) (*vault.Session, pol
 	if err != nil {
 		return nil, poll.Standing{}, err
 	}
-	standing, err := s.Sync(ctx)
+	standing, err := s.Replica.Sync(ctx)
 	if err != nil {
 		s.Close()
 		return nil, standing, err
@@ -69,7 +69,7 @@ func (v Vault) WhatIf(ctx context.Context, operators []string) (Loss, error) {
 	for _, key := range operators {
 		parties = append(parties, partyWith(key))
 	}
-	l, err := s.WhatIf(ctx, parties)
+	l, err := s.Inspector.WhatIf(ctx, parties)
 	if err != nil {
 		return Loss{}, err
 	}
@@ -95,7 +95,7 @@ func (v Vault) InviteGuardian(ctx context.Context, name string, old []string) (i
 	defer s.Close()
 	m, obstacle := invite.Machine{Home: v.Home}, error(nil)
 	if len(old) > 0 {
-		name, obstacle = cmp.Or(name, old[0]), guardians.CanReplace(m, s.Charter(), old...)
+		name, obstacle = cmp.Or(name, old[0]), guardians.CanReplace(m, s.Replica.Charter(), old...)
 	}
 	if obstacle != nil && !errors.As(obstacle, new(*guardians.TooFewError)) {
 		return i, obstacle
@@ -128,7 +128,7 @@ func (v Vault) History(ctx context.Context, path string) (h History, err error) 
 		return h, err
 	}
 	defer s.Close()
-	if err := s.CheckRead(); err != nil {
+	if err := s.Replica.CheckRead(); err != nil {
 		return h, err
 	}
 	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{})
@@ -166,7 +166,7 @@ func (v Vault) Restore(ctx context.Context, r Restoring) (restore.Verdict, error
 		return restore.Failed, err
 	}
 	defer s.Close()
-	if err := s.CheckRead(); err != nil {
+	if err := s.Replica.CheckRead(); err != nil {
 		return restore.Failed, err
 	}
 	if r.Bucket == "" {

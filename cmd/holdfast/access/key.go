@@ -18,7 +18,7 @@ func OwnerOf(a *cli.App, s *vault.Session, phrase string) (ident.PrivateKey, err
 	if err != nil {
 		return ident.PrivateKey{}, err
 	}
-	if err := s.CheckWords(kit.Entropy); err != nil {
+	if err := s.Replica.CheckWords(kit.Entropy); err != nil {
 		return ident.PrivateKey{}, err
 	}
 	return kit.Entropy.OwnerKey(), nil

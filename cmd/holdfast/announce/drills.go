@@ -10,7 +10,7 @@ import (
 
 // ForwardDrills enters the results of drills that this device has not reported yet.
 func ForwardDrills(ctx context.Context, a *cli.App, s *vault.Session) {
-	if err := drillbook.Forward(ctx, s.Home, s.Profile, drillbook.MembersOf(s.Replica)); err != nil {
+	if err := drillbook.Forward(ctx, s.Replica.Home, s.Replica.Profile, drillbook.MembersOf(s.Replica)); err != nil {
 		a.Warn("this machine's drill report is not in the %s: %v", a.ErrTerms("ledger", "vault"), err)
 	}
 }

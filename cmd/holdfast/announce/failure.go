@@ -21,7 +21,7 @@ func SyncedOrNews(ctx context.Context, a *cli.App, o local.Options, metrics stri
 	if err != nil {
 		return nil, poll.Standing{}, err
 	}
-	st, err := s.Sync(ctx)
+	st, err := s.Replica.Sync(ctx)
 	if err != nil {
 		defer s.Close()
 		return nil, st, TellNewsDespite(ctx, a, s, metrics, err)
@@ -35,7 +35,7 @@ func TellNewsDespite(ctx context.Context, a *cli.App, s *vault.Session, metrics 
 	var told []news.News
 	switch {
 	case ctx.Err() != nil, errors.Is(failure, local.ErrBusy): // the running backup shows them
-	case len(s.Heard()) > 0:
+	case len(s.Replica.Heard()) > 0:
 		told = TellNews(ctx, a, s)
 	case !errors.Is(failure, poll.ErrNetwork):
 		list, sure := unseenByVisit(ctx, a, s)
@@ -54,7 +54,7 @@ func TellNewsDespite(ctx context.Context, a *cli.App, s *vault.Session, metrics 
 
 // WithVisitorsNews completes the news of a device from which members withhold entries, as after its grant has ended.
 func WithVisitorsNews(ctx context.Context, a *cli.App, s *vault.Session, own []news.News) []news.News {
-	if st := s.StandingOf(s.Heard()); len(st.Unproved) == 0 || st.Freshness == ledger.FreshProven {
+	if st := s.Replica.StandingOf(s.Replica.Heard()); len(st.Unproved) == 0 || st.Freshness == ledger.FreshProven {
 		return own
 	}
 	more, _ := unseenByVisit(ctx, a, s)

@@ -11,7 +11,7 @@ import (
 
 // VoiceOf words a vault's news for a person at this machine.
 func VoiceOf(s *vault.Session) newstext.Voice {
-	return newstext.Voice{Store: situation.Of(s.Home.Dir, s.Charter()), Own: local.LoadRecorded(s.Home.VaultDir(s.Name()))}
+	return newstext.Voice{Store: situation.Of(s.Replica.Home.Dir, s.Replica.Charter()), Own: local.LoadRecorded(s.Replica.Home.VaultDir(s.Replica.Name()))}
 }
 
 // IsForPerson reports whether a stream gets news in a person's words. JSON, a pipe and --verbose get each event in full.

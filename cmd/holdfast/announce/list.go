@@ -30,7 +30,7 @@ func List(ctx context.Context, a *cli.App, s *vault.Session, all bool) (l Listin
 	}
 	l.News, l.Err = read(ctx, cases)
 	l.News, l.Unsure = WithVisitorsNews(ctx, a, s, l.News), heard.Enough()
-	ends := cli.EndNews(s.Ends(ctx), s.Charter(), s.Council().Now())
+	ends := cli.EndNews(s.Inspector.Ends(ctx), s.Replica.Charter(), s.Replica.Council().Now())
 	ends = append(ends, returns(ctx, a, s)...)
 	if !all {
 		ends, _ = s.News.Unseen(ends) // News has reported a file that cannot be written

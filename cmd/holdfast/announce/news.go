@@ -38,7 +38,7 @@ func TellNews(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 	}
 	told = WithVisitorsNews(ctx, a, s, told)
 	TellUnread(a, s, told)
-	unsure := errors.Is(err, news.ErrDeadlines) || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil
+	unsure := errors.Is(err, news.ErrDeadlines) || heard.Enough() != nil || s.Replica.Releases.Explained(s.Replica.Council().Now()) != nil
 	if unsure && !AnyOpen(told) {
 		return nil
 	}

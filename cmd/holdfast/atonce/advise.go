@@ -117,12 +117,12 @@ func (v *adviser) requested(ctx context.Context) (bool, error) {
 // lackOfRoom says how much more free space the fullest disk needs for a command that borrows the headroom, and sends
 // some bytes to all disks together. It is empty if they fit.
 func (v *adviser) lackOfRoom(send int64) string {
-	home := v.session.Home.Dir
+	home := v.session.Replica.Home.Dir
 	l, err := seats.Load(home)
 	if err != nil {
 		return "" // the command says what is wrong with the store
 	}
-	gauges := seats.Gauges(home, l, v.session.Options.Now())
+	gauges := seats.Gauges(home, l, v.session.Replica.Options.Now())
 	if len(gauges) == 0 {
 		return ""
 	}

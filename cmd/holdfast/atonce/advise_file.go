@@ -33,7 +33,7 @@ func (v *adviser) largeFile(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	newest, older := splitNewest(all)
-	older = slices.DeleteFunc(older, func(snap catalog.Snapshot) bool { return snap.Link.Entry.Lane != v.session.Device() })
+	older = slices.DeleteFunc(older, func(snap catalog.Snapshot) bool { return snap.Link.Entry.Lane != v.session.Replica.Device() })
 	d, err := sortByWaits(ctx, v.session, "snapshot", older)
 	if err != nil || len(d.Going) == 0 {
 		return false, err

@@ -42,12 +42,12 @@ func (o *Owner) ReviewChange(ctx context.Context, s *vault.Session, waiting char
 	if k.Request.Rescues() {
 		a.Say("takes effect now: %s", a.ErrTerms("new vote keys for the seats that have lost theirs", "the new disk takes over from the lost one"))
 	}
-	next, _ := k.Successor(s.Charter())
-	if next.StrictHolds > 0 && !s.Chain().AllowedStrictHolds(s.Charter()) {
+	next, _ := k.Successor(s.Replica.Charter())
+	if next.StrictHolds > 0 && !s.Replica.Chain().AllowedStrictHolds(s.Replica.Charter()) {
 		a.Tell("From then on the retention of " + prose.FormatSpan(next.Terms().Retention) + " binds you too, for good: --now deletes nothing that is younger. " +
 			"A compliance lock keeps its data until its date, and no command ends it.")
 	}
-	if ledger.Appoints(s.Charter(), next) { // by a request that was made before
+	if ledger.Appoints(s.Replica.Charter(), next) { // by a request that was made before
 		a.Tell("With guardians, --now no longer works.")
 	}
 	err = o.Confirm(ctx, "Change the vault's rules now?")

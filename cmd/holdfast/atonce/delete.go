@@ -54,12 +54,12 @@ func sortByWaits(ctx context.Context, s *vault.Session, noun string, leave []cat
 	links := make([]history.Link, len(leave))
 	for i, snap := range leave {
 		links[i] = snap.Link
-		if err := s.ProveTime(ctx, &links[i]); err != nil {
+		if err := s.Replica.ProveTime(ctx, &links[i]); err != nil {
 			return d, err
 		}
 	}
-	retention, kept, now := s.Requests.TermsOf(links...).Retention, s.History.Kept(), s.Options.Now()
-	keepsRetention := s.Chain().AllowedStrictHolds(s.Charter())
+	retention, kept, now := s.Requests.TermsOf(links...).Retention, s.Replica.History.Kept(), s.Replica.Options.Now()
+	keepsRetention := s.Replica.Chain().AllowedStrictHolds(s.Replica.Charter())
 	for i, l := range links {
 		retained, due := l.Time.Add(retention), kept[l.CID].Against(ledger.RequestRelease)
 		if keepsRetention {
@@ -207,8 +207,8 @@ func carryOut(ctx context.Context, s *vault.Session, request ident.CID) error {
 	if err := carry.PassHoldsBefore(ctx, s, k); err != nil {
 		return err
 	}
-	_, err = requests.CarryOut(ctx, s.Council(), k)
-	s.SyncReleases(ctx)
+	_, err = requests.CarryOut(ctx, s.Replica.Council(), k)
+	s.Replica.SyncReleases(ctx)
 	return err
 }
 

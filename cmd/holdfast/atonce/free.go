@@ -38,7 +38,7 @@ func FindWaste(ctx context.Context, a *cli.App, s *vault.Session) (w Waste, err 
 	if err != nil {
 		return w, err
 	}
-	if w.Report, err = store.Obey(ctx, s.Vault()); err != nil {
+	if w.Report, err = store.Obey(ctx, s.Replica.Vault()); err != nil {
 		return w, Explain(err)
 	}
 	w.Trashed = s.Requests.Trash().List(ctx)
@@ -47,9 +47,9 @@ func FindWaste(ctx context.Context, a *cli.App, s *vault.Session) (w Waste, err 
 		return w, err
 	}
 	w.weighTrash(ctx, s, all)
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	checkpoints := slices.DeleteFunc(all, func(snap catalog.Snapshot) bool {
-		isHeld := kept[snap.Link.CID].Until > s.Options.Now().UnixMilli()
+		isHeld := kept[snap.Link.CID].Until > s.Replica.Options.Now().UnixMilli()
 		isCheckpoint := snap.Open && snap.Info.Partial
 		return !isCheckpoint || isHeld || snap.Forgotten
 	})
@@ -200,9 +200,9 @@ func (o *Owner) releaseShared(ctx context.Context, s *vault.Session, emptied []i
 		return carryOut(ctx, s, k.Request.CID())
 	}
 	isEmptied := func(request ident.CID) bool { return slices.Contains(emptied, request) }
-	for _, links := range s.History.Lanes {
+	for _, links := range s.Replica.History.Lanes {
 		for _, l := range links {
-			if !slices.ContainsFunc(s.Releases.Forgotten[l.CID], isEmptied) {
+			if !slices.ContainsFunc(s.Replica.Releases.Forgotten[l.CID], isEmptied) {
 				continue
 			}
 			if d, err := sortByWaits(ctx, s, "", []catalog.Snapshot{{Link: l}}); err != nil || len(d.Going) > 0 {
@@ -215,7 +215,7 @@ func (o *Owner) releaseShared(ctx context.Context, s *vault.Session, emptied []i
 
 // dropLeftovers renews the charter, which ends the receipts by which a backup could still use them.
 func (o *Owner) dropLeftovers(ctx context.Context, s *vault.Session) (order.Report, error) {
-	err := o.store.Order(ctx, o.words.OwnerKey(), order.Order{Vault: s.Vault(), Leftovers: s.Charter().CID()})
+	err := o.store.Order(ctx, o.words.OwnerKey(), order.Order{Vault: s.Replica.Vault(), Leftovers: s.Replica.Charter().CID()})
 	if err == nil {
 		_, err = o.Change(ctx, s, charters.Change{Renew: true}, nil)
 	}

@@ -93,10 +93,10 @@ func RestartOld(ctx context.Context, a *cli.App) error {
 
 // Check returns nil if the seats will obey this owner in a vault. It changes nothing.
 func (o *Owner) Check(ctx context.Context, s *vault.Session) error {
-	if err := s.CheckWords(o.words); err != nil {
+	if err := s.Replica.CheckWords(o.words); err != nil {
 		return err
 	}
-	if err := o.store.CheckSole(s.Charter()); err != nil {
+	if err := o.store.CheckSole(s.Replica.Charter()); err != nil {
 		return Explain(err)
 	}
 	l, err := o.store.Layout()
@@ -147,7 +147,7 @@ func (o *Owner) Confirm(ctx context.Context, question string) error {
 // order ends the waits of some requests.
 func (o *Owner) order(ctx context.Context, s *vault.Session, requests ...ident.CID) error {
 	for some := range slices.Chunk(requests, order.MaxRequests) {
-		if err := o.store.Order(ctx, o.words.OwnerKey(), order.Order{Vault: s.Vault(), Requests: some}); err != nil {
+		if err := o.store.Order(ctx, o.words.OwnerKey(), order.Order{Vault: s.Replica.Vault(), Requests: some}); err != nil {
 			return Explain(err)
 		}
 	}
@@ -156,7 +156,7 @@ func (o *Owner) order(ctx context.Context, s *vault.Session, requests ...ident.C
 
 // erase returns when the seats have erased what is ordered.
 func (o *Owner) erase(ctx context.Context, s *vault.Session) (order.Report, error) {
-	r, err := o.store.Obey(ctx, s.Vault())
+	r, err := o.store.Obey(ctx, s.Replica.Vault())
 	if err != nil && ctx.Err() == nil {
 		return r, exit.WithHint(fmt.Errorf("free the space: %w", err), exit.Failed, "holdfast status shows what is wrong; then run "+withKit(o.kitFile, "store", "free").String())
 	}

@@ -24,10 +24,10 @@ func runningElsewhere(ctx context.Context, store ownstore.Store, s *vault.Sessio
 	if err != nil {
 		return nil, err
 	}
-	for _, u := range ownstore.Uploads(ctx, l, s.Vault()) {
+	for _, u := range ownstore.Uploads(ctx, l, s.Replica.Vault()) {
 		hasCheckpoint := slices.ContainsFunc(checkpoints, func(snap catalog.Snapshot) bool { return snap.Link.Entry.Lane == u.Device })
-		if u.Device != s.Device() && (u.Open || hasCheckpoint) {
-			names = append(names, visible.Text(s.History.DeviceName(u.Device)))
+		if u.Device != s.Replica.Device() && (u.Open || hasCheckpoint) {
+			names = append(names, visible.Text(s.Replica.History.DeviceName(u.Device)))
 		}
 	}
 	slices.Sort(names)

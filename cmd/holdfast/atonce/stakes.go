@@ -119,11 +119,11 @@ func (k *stakes) addSources(ctx context.Context, s *vault.Session, d Deletion, g
 }
 
 func (k *stakes) addHolds(s *vault.Session, d Deletion) {
-	kept, held := s.History.Kept(), 0
+	kept, held := s.Replica.History.Kept(), 0
 	var last time.Time
 	for _, snap := range d.Going {
 		until := ledger.Time(kept[snap.Link.CID].Until)
-		if !until.After(s.Options.Now()) {
+		if !until.After(s.Replica.Options.Now()) {
 			continue
 		}
 		if held++; held <= mostListed {

@@ -115,7 +115,7 @@ func compareDryRun(ctx context.Context, a *cli.App, s *vault.Session, b *backupr
 	var previous *snapshot.Previous
 	var closeTree func()
 	if err == nil {
-		st, failed := s.Sync(ctx)
+		st, failed := s.Replica.Sync(ctx)
 		if err = failed; err == nil {
 			a.WarnStanding(st)
 			previous, closeTree, err = backuprun.OpenPrevious(ctx, s, *b)

@@ -81,7 +81,7 @@ func changesSince(ctx context.Context, a *cli.App, s *vault.Session, r backuprun
 	if err != nil { // as for a first backup
 		if r.Snapshot.Changes != nil {
 			a.Warn("not all changed files are listed: the comparison with the previous snapshot failed: %v", err)
-		} else if s.CheckRead() == nil {
+		} else if s.Replica.CheckRead() == nil {
 			a.Warn("all files are counted as new: the comparison with the previous snapshot failed: %v", err)
 		}
 		added, changed = map[snapshot.Type]int64{snapshot.File: all.Files, snapshot.Dir: all.Dirs}, nil

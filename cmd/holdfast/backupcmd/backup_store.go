@@ -57,20 +57,22 @@ func store(ctx context.Context, a *cli.App, req backup.Request, metrics string) 
 	a.SayLaw(r.Law)
 	heard.tellWarnings(a)
 	tellNewKeys(a, r.NewKeys)
-	tellUndumped(a, s.Home, req.Job, r.Undumped)
-	nameSmallChunks(a, s.Home, r.Result)
+	tellUndumped(a, s.Replica.Home, req.Job, r.Undumped)
+	nameSmallChunks(a, s.Replica.Home, r.Result)
 	return backupEnd(a, req, r)
 }
 
 // runWithBars shows the progress of a backup that has its counters.
 func runWithBars(ctx context.Context, a *cli.App, s *vault.Session, req backup.Request, current *currentFiles) (backup.Result, error) {
 	count, files := req.Count, req.Archive.Counters
-	scanned := req.Selection(s.Home, s)
+	scanned := req.Selection(s.Replica.Home, s)
 	total := startScan(ctx, a, &scanned)
 	req.Expects = scanned.Expects
 	bars := progress.Start(ctx, a, []progress.Stage{
 		{Name: "read", Done: files.Passed, Total: total.bytes},
-		{Name: "place", Done: func() int64 { return progress.Placing(count.Placed.Load(), s.Host.Written(), count.Coded.Load()) }, Total: count.Coded.Load},
+		{Name: "place", Done: func() int64 {
+			return progress.Placing(count.Placed.Load(), s.Replica.Host.Written(), count.Coded.Load())
+		}, Total: count.Coded.Load},
 	}, func(m progress.StatusMessage) cli.Message {
 		placed := count.Placed.Load()
 		m.BytesPlaced = &placed

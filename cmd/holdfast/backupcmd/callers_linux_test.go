@@ -123,7 +123,7 @@ func latest(s *shoptest.Shop) snapshot.Snapshot {
 	session, err := vault.Open(s.Context(), h, "shop", local.Options{}.WithDefaults())
 	s.Must(err)
 	defer session.Close()
-	_, err = session.Sync(s.Context())
+	_, err = session.Replica.Sync(s.Context())
 	s.Must(err)
 	snap, err := session.Catalog.Resolve(s.Context(), "latest", catalog.Filter{})
 	s.Must(err)

@@ -85,7 +85,7 @@ func (f forgettingNow) choose(ctx context.Context, a *cli.App, s *vault.Session)
 	f.DryRun = true
 	chosen, err := bucketpast.Forget(ctx, v, f.Forgetting)
 	if err == nil {
-		_, err = s.Sync(ctx)
+		_, err = s.Replica.Sync(ctx)
 	}
 	if err != nil {
 		return atonce.Deletion{}, err
@@ -94,10 +94,10 @@ func (f forgettingNow) choose(ctx context.Context, a *cli.App, s *vault.Session)
 	printForgotten(a, f.Forgetting, chosen)
 	named := map[ident.CID]bool{}
 	for _, commit := range chosen.Commits {
-		named[commit.Entry] = !s.Releases.IsForgotten(commit.Entry)
+		named[commit.Entry] = !s.Replica.Releases.IsForgotten(commit.Entry)
 	}
 	var leave []catalog.Snapshot
-	for _, links := range s.History.Lanes {
+	for _, links := range s.Replica.History.Lanes {
 		for _, l := range links {
 			if named[l.CID] {
 				leave = append(leave, catalog.Snapshot{Link: l})

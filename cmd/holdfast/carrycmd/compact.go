@@ -84,7 +84,7 @@ func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	}
 	s.Close()
 	if work {
-		err = applyCompaction(ctx, a, s.Home, s.Profile.Name, plan, func(s *vault.Session, old []string) error {
+		err = applyCompaction(ctx, a, s.Replica.Home, s.Replica.Profile.Name, plan, func(s *vault.Session, old []string) error {
 			return finishCompaction(ctx, a, s, plan, old, f)
 		})
 	}
@@ -210,7 +210,7 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 		a.PrintHint("part    the nodes have room for only a part now; when its space is free, run holdfast compact again for about %s more", prose.FormatSize(plan.Later.Freed))
 	}
 	if !applied {
-		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Charter().Guardians) == 0, " --phrase-file FILE"))
+		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Replica.Charter().Guardians) == 0, " --phrase-file FILE"))
 		a.SayNow()
 	}
 }

@@ -38,7 +38,7 @@ func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.F
 	if s.Close(); err != nil {
 		return err
 	}
-	return endCompaction(a, plan, applyCompaction(ctx, a, s.Home, s.Profile.Name, plan, func(s *vault.Session, old []string) error {
+	return endCompaction(a, plan, applyCompaction(ctx, a, s.Replica.Home, s.Replica.Profile.Name, plan, func(s *vault.Session, old []string) error {
 		for _, st := range plan.Steps {
 			printCompactStep(a, st)
 		}

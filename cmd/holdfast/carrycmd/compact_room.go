@@ -40,7 +40,7 @@ func waysToRoom(s *vault.Session, later compact.Later) (why string, _ remedy.Pla
 	case later.FitsKept:
 		disk.Text = "or ask them for another disk"
 		return "the nodes keep their last room for others", remedy.Plan{{
-			Kind: situation.AllowVault, Command: remedy.Command{"node", "allow", s.Vault().String()},
+			Kind: situation.AllowVault, Command: remedy.Command{"node", "allow", s.Replica.Vault().String()},
 			Text: unless + "ask the operators to let this vault use that room",
 		}, disk}
 	}

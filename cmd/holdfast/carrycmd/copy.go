@@ -129,7 +129,7 @@ func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
 // partlyKnown returns an error if a vault may have snapshots, deletions or revocations that the run has not seen.
 func partlyKnown(s *vault.Session, st poll.Standing) error {
 	if err := st.Enough(); err != nil {
-		return exit.AwaitNodes(fmt.Errorf("only the known snapshots of vault %s were considered: %w", s.Profile.Name, err), exit.Network,
+		return exit.AwaitNodes(fmt.Errorf("only the known snapshots of vault %s were considered: %w", s.Replica.Profile.Name, err), exit.Network,
 			"run the same command when more members answer; holdfast status names the silent ones")
 	}
 	return nil

@@ -76,7 +76,7 @@ func (c bucketCopy) run(ctx context.Context, from *vault.Session) (r bucketcopy.
 	if err != nil {
 		return r, err
 	}
-	config := bucketvault.Config{Home: to.Home, Name: to.Name(), Options: o, Program: "holdfast " + cli.Version()}
+	config := bucketvault.Config{Home: to.Replica.Home, Name: to.Replica.Name(), Options: o, Program: "holdfast " + cli.Version()}
 	defer progress.Fetching(ctx, c.App, from.Received)()
 	return bucketcopy.Copy(ctx, c.from, config, bucketcopy.Options{Lost: func(l bucketcopy.Loss) {
 		c.Warn("%s %s is not copied: %v", l.Kind().Singular(), l.Name(), l.Err)
@@ -84,15 +84,17 @@ func (c bucketCopy) run(ctx context.Context, from *vault.Session) (r bucketcopy.
 }
 
 func (c bucketCopy) checkDestination(from, to *vault.Session) error {
-	if from.Vault() == to.Vault() {
+	if from.Replica.Vault() == to.Replica.Vault() {
 		return exit.Usagef("--to: %w", carry.ErrSameVault)
 	}
-	limit := func(s *vault.Session) time.Duration { return time.Duration(s.Charter().StrictHolds) * time.Second }
+	limit := func(s *vault.Session) time.Duration {
+		return time.Duration(s.Replica.Charter().StrictHolds) * time.Second
+	}
 	for _, l := range c.contents.Locks {
 		if l.Weakened(c.from.Now, limit(from), limit(to)) {
 			c.Warn("compliance mode in bucket %s gets shorter strict holds in vault %s, or none; "+
 				"raise its limit, then repeat the copy: holdfast vault change --strict-holds TIME --vault %s --phrase-file KIT",
-				l.Bucket, to.Name(), to.Name())
+				l.Bucket, to.Replica.Name(), to.Replica.Name())
 		}
 	}
 	return nil
@@ -138,7 +140,7 @@ func (c bucketCopy) end(r bucketcopy.Result, from *vault.Session, st poll.Standi
 		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(int(n), "item")), exit.Unread,
 			"the warnings say why; the same command tries only these again")
 	case c.from.Doubt != nil:
-		return exit.AwaitNodes(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Name(), c.from.Doubt),
+		return exit.AwaitNodes(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Replica.Name(), c.from.Doubt),
 			exit.Network, "run the same command when more nodes answer; holdfast status names the silent ones")
 	}
 	return c.Written(partlyKnown(from, st), "free disk space and run the same command again")

@@ -94,7 +94,7 @@ func importRestic(ctx context.Context, a *cli.App, m *restic.Import, all []resti
 	defer s.Close()
 	begin := s.Begin
 	if m.DryRun {
-		begin = s.Sync
+		begin = s.Replica.Sync
 	}
 	st, err := begin(ctx)
 	if err != nil {
@@ -218,7 +218,7 @@ func printImportTally(a *cli.App, t ImportTally, m *restic.Import) {
 	default:
 		a.Printf("imported %s, %s read; %d present already, %d failed\n", prose.Plural(n[restic.Imported], "snapshot"), prose.FormatSize(m.Read.Load()), n[restic.Present], n[restic.Failed])
 		if t.end() == nil {
-			a.Say("before you delete the repository: holdfast check --vault %s --read-data", m.To.Profile.Name)
+			a.Say("before you delete the repository: holdfast check --vault %s --read-data", m.To.Replica.Profile.Name)
 		}
 	}
 }

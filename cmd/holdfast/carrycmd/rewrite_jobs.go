@@ -23,7 +23,7 @@ func adviseExcluding(a *cli.App, s *vault.Session, plan *carry.Rewrite, f backup
 	if err != nil || len(slices.Concat(f.Iexclude, f.ExcludeFiles, f.Restic.IexcludeFiles)) > 0 {
 		return
 	}
-	config, _ := jobs.Load(cmp.Or(os.Getenv(unattended.EnvConfig), filepath.Join(s.Home.Dir, jobs.FileName))) // many machines have no jobs
+	config, _ := jobs.Load(cmp.Or(os.Getenv(unattended.EnvConfig), filepath.Join(s.Replica.Home.Dir, jobs.FileName))) // many machines have no jobs
 	for _, j := range config.Jobs {
 		var flags []string
 		for _, pattern := range patterns {
@@ -31,8 +31,8 @@ func adviseExcluding(a *cli.App, s *vault.Session, plan *carry.Rewrite, f backup
 				flags = append(flags, "--add-exclude", pattern)
 			}
 		}
-		name, _ := s.Home.Find(j.Value("vault")) // empty for a vault that this machine lacks
-		isConcerned := name == s.Name() && coversRemoved(j, plan)
+		name, _ := s.Replica.Home.Find(j.Value("vault")) // empty for a vault that this machine lacks
+		isConcerned := name == s.Replica.Name() && coversRemoved(j, plan)
 		if isConcerned && len(flags) > 0 {
 			a.Say("to leave the files out of job %s: %s", j.Name, remedy.Command{"config", "change", j.Name}.With(flags...))
 		}

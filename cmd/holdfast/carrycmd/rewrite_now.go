@@ -32,7 +32,7 @@ func rewriteNow(ctx context.Context, a *cli.App, s *vault.Session, owner *atonce
 	if err := owner.MeasureFirst(ctx, s); err != nil {
 		return err
 	}
-	defer ownstore.Store{Home: s.Home.Dir}.BorrowHeadroom(ctx)()
+	defer ownstore.Store{Home: s.Replica.Home.Dir}.BorrowHeadroom(ctx)()
 	if err := progress.Carrying(ctx, a, s, func(b backuprun.Backup) error { return plan.Run(ctx, b) }); err != nil {
 		return explainThin(err)
 	}

@@ -94,7 +94,7 @@ func (m MoreHint) Unwrap() error { return m.Err }
 // UsesStore reports whether the vault that was opened last has a seat in one person's store.
 func (a *App) UsesStore() bool {
 	s := a.lastVault.Load()
-	return s != nil && slices.ContainsFunc(s.Charter().Members, func(m ledger.Member) bool {
+	return s != nil && slices.ContainsFunc(s.Replica.Charter().Members, func(m ledger.Member) bool {
 		_, own := seats.ParseZone(m.Zone)
 		return own
 	})
@@ -146,19 +146,19 @@ func inCopy(st status.Status, err error) error {
 func statusAnew(ctx context.Context, closed *vault.Session) (_ health.Facts, _ status.Step, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, measureLimit)
 	defer cancel()
-	s, err := vault.Open(ctx, closed.Home, closed.Profile.Name, local.Options{Now: closed.Options.Now})
+	s, err := vault.Open(ctx, closed.Replica.Home, closed.Replica.Profile.Name, local.Options{Now: closed.Replica.Options.Now})
 	if err != nil {
 		return health.Facts{}, status.Step{}, false
 	}
 	defer s.Close()
-	standing, err := s.Sync(ctx)
+	standing, err := s.Replica.Sync(ctx)
 	if err != nil {
 		return health.Facts{}, status.Step{}, false
 	}
-	st, err := s.Status(ctx, status.StatusSamples)
+	st, err := s.Inspector.Status(ctx, status.StatusSamples)
 	if err != nil {
 		return health.Facts{}, status.Step{}, false
 	}
 	health.CountCopies(s, &st)
-	return health.Facts{Charter: s.Charter(), Status: st, Ends: s.Ends(ctx)}, st.Next(standing), true
+	return health.Facts{Charter: s.Replica.Charter(), Status: st, Ends: s.Inspector.Ends(ctx)}, st.Next(standing), true
 }

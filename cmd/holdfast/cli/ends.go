@@ -28,7 +28,7 @@ func (a *App) AskEnds(ctx context.Context, s *vault.Session) (tell func()) {
 	if ctx.Err() != nil {
 		return func() {}
 	}
-	answered := s.AskEnds(ctx)
+	answered := s.Inspector.AskEnds(ctx)
 	return func() {
 		if ends := answered(); ctx.Err() == nil {
 			a.tellEnds(ctx, s, ends)
@@ -37,12 +37,12 @@ func (a *App) AskEnds(ctx context.Context, s *vault.Session) (tell func()) {
 }
 
 func (a *App) tellEnds(ctx context.Context, s *vault.Session, ends []holders.End) {
-	ends = slices.DeleteFunc(ends, func(e holders.End) bool { return e.Kind == holders.EndGrant && e.Key != s.Device() })
+	ends = slices.DeleteFunc(ends, func(e holders.End) bool { return e.Kind == holders.EndGrant && e.Key != s.Replica.Device() })
 	for _, n := range health.NoticesOf(ends) {
-		a.Warn("%s", n.Line(s.Charter()))
+		a.Warn("%s", n.Line(s.Replica.Charter()))
 	}
 	if a.Forward != nil && len(ends) > 0 {
-		a.Forward(ctx, s.Vault(), EndNews(ends, s.Charter(), s.Council().Now()))
+		a.Forward(ctx, s.Replica.Vault(), EndNews(ends, s.Replica.Charter(), s.Replica.Council().Now()))
 	}
 }
 

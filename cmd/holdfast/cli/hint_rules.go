@@ -23,12 +23,12 @@ import (
 // The tables of hints know no vault.
 func withinRules(s *vault.Session, err error) error {
 	var failing []ident.PublicKey
-	for _, answer := range s.Heard() {
+	for _, answer := range s.Replica.Heard() {
 		if answer.Err != nil {
 			failing = append(failing, answer.Member.Node)
 		}
 	}
-	if !charters.RefusesReplacement(s.Chain(), failing, s.Options.Now()) {
+	if !charters.RefusesReplacement(s.Replica.Chain(), failing, s.Replica.Options.Now()) {
 		return err
 	}
 	return exit.WithRemedy(err, exit.Explain(err).Exit, append(exit.PlanOf(err), remedy.Remedy{Text: "but such a replacement " + charters.NeedsGuardians})...)
@@ -55,7 +55,7 @@ func (h *HintFlags) ownersFlags(c NamedCommand) []flagValue {
 
 // NeedsNoWait reports whether a vault is its owner's alone, as far as its charter shows. The seats decide by their keys.
 func NeedsNoWait(s *vault.Session) bool {
-	return needsNoWait(situation.Of(s.Home.Dir, s.Charter()), s.Charter())
+	return needsNoWait(situation.Of(s.Replica.Home.Dir, s.Replica.Charter()), s.Replica.Charter())
 }
 
 func needsNoWait(store situation.Store, ch ledger.Charter) bool {

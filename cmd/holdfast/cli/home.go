@@ -150,12 +150,12 @@ func (a *App) SyncedWith(ctx context.Context, o local.Options) (*vault.Session, 
 	if err != nil {
 		return nil, poll.Standing{}, err
 	}
-	st, err := s.Sync(ctx)
+	st, err := s.Replica.Sync(ctx)
 	if err != nil {
 		s.Close()
 		return nil, st, err
 	}
-	a.SetOwnStore(situation.IsOneStore(s.Charter())) // the sync may have brought a newer one
+	a.SetOwnStore(situation.IsOneStore(s.Replica.Charter())) // the sync may have brought a newer one
 	a.WarnStanding(st)
 	if o.Reads {
 		a.WarnOfMove(s)
@@ -165,7 +165,7 @@ func (a *App) SyncedWith(ctx context.Context, o local.Options) (*vault.Session, 
 
 // WarnOfMove tells a reader that jobs may have written to another vault.
 func (a *App) WarnOfMove(s *vault.Session) {
-	if m, found := oldvault.Unfinished(s.Home, s.Vault()); found {
+	if m, found := oldvault.Unfinished(s.Replica.Home, s.Replica.Vault()); found {
 		a.Warn("a move is unfinished, so newer backups may be in vault %[1]s; to read them, add --vault %[1]s, as in: holdfast snapshots --vault %[1]s", m.NewName)
 	}
 }
@@ -203,10 +203,10 @@ var ErrChecked = errors.New("the command line is valid")
 
 // HintsForDevice makes hints reach a vault as its device on this machine can, and chooses the terms for it.
 func (a *App) HintsForDevice(s *vault.Session) {
-	a.SetOwnStore(situation.IsOneStore(s.Charter()))
-	a.Hints.About(s.Home, s.Name(), s.Vault())
-	a.Hints.ReachedBy(func(r *VaultReach) { r.Unguarded = len(s.Charter().Guardians) == 0 })
-	if s.Rights() != ledger.Full {
+	a.SetOwnStore(situation.IsOneStore(s.Replica.Charter()))
+	a.Hints.About(s.Replica.Home, s.Replica.Name(), s.Replica.Vault())
+	a.Hints.ReachedBy(func(r *VaultReach) { r.Unguarded = len(s.Replica.Charter().Guardians) == 0 })
+	if s.Replica.Rights() != ledger.Full {
 		a.Hints.NeedWords(false)
 	}
 }

@@ -60,7 +60,7 @@ func (a *App) Leads(ctx context.Context) []holdings.Lead {
 func settingsAnew(ctx context.Context, closed *vault.Session) []settings.Machine {
 	ctx, cancel := context.WithTimeout(ctx, settingsLimit)
 	defer cancel()
-	s, err := vault.Open(ctx, closed.Home, closed.Profile.Name, local.Options{Now: closed.Options.Now})
+	s, err := vault.Open(ctx, closed.Replica.Home, closed.Replica.Profile.Name, local.Options{Now: closed.Replica.Options.Now})
 	if err != nil {
 		return nil
 	}
@@ -115,10 +115,10 @@ func (a *App) cannotRead(c *cobra.Command, err error) bool {
 		return slices.Contains([]exit.Kind{exit.Network, exit.NoVault, exit.Integrity}, kind) || errors.Is(err, ownstore.ErrAbsent)
 	case !LacksNodes(err):
 		return false
-	case s == nil, len(s.Heard()) == 0, errors.As(err, new(*denial.Error)):
+	case s == nil, len(s.Replica.Heard()) == 0, errors.As(err, new(*denial.Error)):
 		return errors.Is(err, poll.ErrNetwork)
 	}
-	return poll.Succeeded(s.Heard()) < s.Charter().Coded().K
+	return poll.Succeeded(s.Replica.Heard()) < s.Replica.Charter().Coded().K
 }
 
 // asTyped makes a command of recovery ask for the same data as the one that has failed, with the same kit.

@@ -24,7 +24,7 @@ const measureLimit = 20 * time.Second
 func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) error {
 	var full FolderError
 	e := exit.Explain(err)
-	store := ownstore.Store{Home: s.Home.Dir}
+	store := ownstore.Store{Home: s.Replica.Home.Dir}
 	l, none := store.Layout()
 	if !errors.As(err, &full) || none != nil || !exit.PlanOf(err).Has(situation.SeeDeletable) {
 		return err
@@ -39,7 +39,7 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 	}
 	full.text += "; leftovers of failed backups hold " + prose.FormatSize(held)
 	plan := a.Situation().Enlarge("exclude what is too large; ", "to add a disk")
-	if store.CheckSole(s.Charter()) == nil {
+	if store.CheckSole(s.Replica.Charter()) == nil {
 		plan = append(plan, remedy.Remedy{
 			Kind: situation.Delete, Text: "to free the leftovers today", Command: remedy.Command{"store", "free", "--phrase-file", "KIT"}, Destroys: true,
 		})
@@ -54,12 +54,12 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 func heldByCheckpoints(ctx context.Context, closed *vault.Session) int64 {
 	ctx, cancel := context.WithTimeout(ctx, measureLimit)
 	defer cancel()
-	s, err := vault.Open(ctx, closed.Home, closed.Profile.Name, local.Options{Now: closed.Options.Now})
+	s, err := vault.Open(ctx, closed.Replica.Home, closed.Replica.Profile.Name, local.Options{Now: closed.Replica.Options.Now})
 	if err != nil {
 		return 0
 	}
 	defer s.Close()
-	if _, err := s.Sync(ctx); err != nil {
+	if _, err := s.Replica.Sync(ctx); err != nil {
 		return 0
 	}
 	held, _ := space.OfCheckpoints(ctx, s.Replica)

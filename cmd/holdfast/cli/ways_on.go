@@ -47,11 +47,11 @@ type step struct {
 
 // WaysOnFor returns none while enough members voted in the last Sync. It works on a closed session too.
 func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
-	v := s.Voters()
-	if len(s.Heard()) == 0 || v.Accept() || oldvault.Is(s.Home, s.Name()) {
+	v := s.Replica.Voters()
+	if len(s.Replica.Heard()) == 0 || v.Accept() || oldvault.Is(s.Replica.Home, s.Replica.Name()) {
 		return w, false
 	}
-	w.silent = s.StandingOf(s.Heard()).Silent
+	w.silent = s.Replica.StandingOf(s.Replica.Heard()).Silent
 	for _, lost := range v.Lost {
 		if i := slices.Index(w.silent, lost.Name); i >= 0 {
 			w.silent = slices.Delete(w.silent, i, i+1)
@@ -61,8 +61,8 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, false
 	}
 	slices.Sort(w.silent)
-	w.frozen = v.LacksAnswers() && v.StoppedBy(s.Frozen(nil))
-	w.store = situation.Of(s.Home.Dir, s.Charter()).Heard(v, poll.Standing{})
+	w.frozen = v.LacksAnswers() && v.StoppedBy(s.Replica.Frozen(nil))
+	w.store = situation.Of(s.Replica.Home.Dir, s.Replica.Charter()).Heard(v, poll.Standing{})
 	if w.store.IsBehindCopy() { // a move from the seats would lack the newest backups
 		return w, false
 	}
@@ -71,8 +71,8 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, true
 	}
 	canRescue := len(w.silent) == 0 && v.Able >= ledger.RescueQuorum(v.Members)
-	if canRescue && needsNoWait(w.store, s.Charter()) {
-		w.ordered = situation.ChangeVault("--renew", "--now").With("--vault", s.Name())
+	if canRescue && needsNoWait(w.store, s.Replica.Charter()) {
+		w.ordered = situation.ChangeVault("--renew", "--now").With("--vault", s.Replica.Name())
 		w.Ways = []Way{{Name: "rescue", Text: "The seats on a new disk need their votes.", Steps: []step{{Command: w.ordered.String()}}}}
 		return w, true
 	}
@@ -87,21 +87,21 @@ func wayByNewVault(s *vault.Session, answering int) Way {
 	if answering < 2 {
 		w.Steps = append(w.Steps, step{Text: "A vault needs the nodes of two operators. If there is only one, start another first."})
 	}
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		w.Steps = append(w.Steps,
 			step{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
-			step{Command: "holdfast recover --name " + freeName(s, s.Name()+"-read") + " --phrase-file KIT"})
+			step{Command: "holdfast recover --name " + freeName(s, s.Replica.Name()+"-read") + " --phrase-file KIT"})
 	}
-	command := "holdfast vault move --vault " + s.Name()
-	if s.Rights().CanRead() && !s.Rights().CanAppend() { // a recovered machine has no jobs yet
-		command = "holdfast setup --move --vault " + s.Name()
+	command := "holdfast vault move --vault " + s.Replica.Name()
+	if s.Replica.Rights().CanRead() && !s.Replica.Rights().CanAppend() { // a recovered machine has no jobs yet
+		command = "holdfast setup --move --vault " + s.Replica.Name()
 	}
 	w.Steps = append(w.Steps, step{Command: command + prose.Mark(answering < enough, " --allow-few-operators")})
 	return w
 }
 
 func wayByRescue(s *vault.Session, kept int, silent bool) Way {
-	ch := s.Charter()
+	ch := s.Replica.Charter()
 	w := Way{Name: "rescue"}
 	if needed := ledger.RescueQuorum(len(ch.Members)); kept < needed {
 		w.Text = fmt.Sprintf("Saved node keys do not help now: a rescue needs %d operators that still have their votes, and has %d.", needed, kept)
@@ -117,7 +117,7 @@ func wayByRescue(s *vault.Session, kept int, silent bool) Way {
 	}
 	w.Steps = append(w.Steps,
 		step{Text: "The owner requests the rescue, and after the wait completes it, with:"},
-		step{Command: "holdfast vault change --renew --phrase-file KIT --vault " + s.Name()})
+		step{Command: "holdfast vault change --renew --phrase-file KIT --vault " + s.Replica.Name()})
 	return w
 }
 
@@ -126,7 +126,7 @@ func freeName(s *vault.Session, wanted string) string {
 	const room = 56 // of 64 bytes
 	wanted = wanted[:min(len(wanted), room)]
 	name := wanted
-	for i := 2; s.Home.Taken(name); i++ {
+	for i := 2; s.Replica.Home.Taken(name); i++ {
 		name = fmt.Sprintf("%s-%d", wanted, i)
 	}
 	return name
@@ -134,7 +134,7 @@ func freeName(s *vault.Session, wanted string) string {
 
 // AnsweringAddress returns where this machine reaches a member that has answered.
 func AnsweringAddress(s *vault.Session) string {
-	return shell.Quote(append(s.AnsweringAddrs(), "ADDR")[0])
+	return shell.Quote(append(s.Replica.AnsweringAddrs(), "ADDR")[0])
 }
 
 // exactSpan writes whole seconds as a flag takes them.
@@ -212,9 +212,9 @@ func (e StuckError) Unwrap() error { return e.error }
 // withWaysOn adds the ways on to a failure that a vault's lack of a quorum explains, or the kept room.
 func (a *App) withWaysOn(s *vault.Session, err error) error {
 	if err != nil && exit.PlanOf(err).Has(situation.AllowVault) {
-		return exit.WithRemedy(err, exit.Full, exit.ForKeptRoom(s.Vault().String())...)
+		return exit.WithRemedy(err, exit.Full, exit.ForKeptRoom(s.Replica.Vault().String())...)
 	}
-	rescueWaits := errors.Is(err, charters.ErrWaits) && s.Voters().MayLose() < 0
+	rescueWaits := errors.Is(err, charters.ErrWaits) && s.Replica.Voters().MayLose() < 0
 	if !rescueWaits && !errors.Is(err, poll.ErrNoQuorum) && !errors.Is(err, poll.ErrTooFewNodes) && !errors.Is(err, replica.ErrVotesLost) {
 		return err
 	}
@@ -235,7 +235,7 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
 		e.Hint = "stored data can be restored" // the vault would refuse new vote keys
 	}
-	if errors.Is(err, ledger.ErrFrozen) && s.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
+	if errors.Is(err, ledger.ErrFrozen) && s.Replica.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
 		e.Hint = "stored data can be restored"
 	}
 	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Plan{{Text: e.Hint}}, w.Plan()...)...)

@@ -30,7 +30,7 @@ import (
 // Situation looks at the folders of the vault that was opened last, or else of the one that the command names.
 func (a *App) Situation() situation.Store {
 	if s := a.lastVault.Load(); s != nil {
-		return situation.Of(s.Home.Dir, s.Charter()).Heard(s.Voters(), poll.Standing{})
+		return situation.Of(s.Replica.Home.Dir, s.Replica.Charter()).Heard(s.Replica.Voters(), poll.Standing{})
 	}
 	h, err := Home()
 	if err != nil {
@@ -96,7 +96,9 @@ func (a *App) inOwnWords(c *cobra.Command, err error) error {
 	return err
 }
 
-func someAreSilent(s *vault.Session) bool { return poll.Succeeded(s.Heard()) < len(s.Heard()) }
+func someAreSilent(s *vault.Session) bool {
+	return poll.Succeeded(s.Replica.Heard()) < len(s.Replica.Heard())
+}
 
 func isShortage(err error) bool {
 	kinds := []exit.Kind{exit.Network, exit.OutOfReach, exit.Below, exit.Full}
@@ -215,7 +217,7 @@ func wayByNewDisk(store situation.Store) Way {
 func behindCopy(ctx context.Context, a *App, err error) error {
 	name, isRefused := a.VaultRef(), denial.In(err)
 	if s := a.lastVault.Load(); s != nil {
-		name, isRefused = s.Name(), isRefused || denial.In(s.Doubt())
+		name, isRefused = s.Replica.Name(), isRefused || denial.In(s.Replica.Doubt())
 	}
 	h, noHome := Home()
 	if !isRefused || noHome != nil {
@@ -232,8 +234,8 @@ func behindCopy(ctx context.Context, a *App, err error) error {
 	if unheard == nil {
 		defer s.Close()
 		var standing poll.Standing
-		standing, unheard = s.Sync(ctx)
-		store = store.Heard(s.Voters(), standing)
+		standing, unheard = s.Replica.Sync(ctx)
+		store = store.Heard(s.Replica.Voters(), standing)
 	}
 	cause, plan := store.Unreachable(unheard) // once the last seat refuses, only the error tells
 	if !plan.Has(situation.FillFromCopy) {

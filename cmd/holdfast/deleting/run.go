@@ -45,7 +45,7 @@ func RunAll(ctx context.Context, a *cli.App, s *vault.Session, meant func(reques
 	if err != nil || len(waiting) == 0 {
 		return err
 	}
-	k, ch := waiting[0], s.Charter()
+	k, ch := waiting[0], s.Replica.Charter()
 	state := cli.Waiting{Err: WaitsFor(k), Text: fmt.Sprintf("deletion requested (%.8s); %s", k.ID(), announce.ForErr(a, newstext.WaitsFor(k, ch)))}
 	return exit.WithHint(state, exit.Forbidden, "run the same command again when the request has passed; "+announce.ForErr(a, newstext.WhoMayVeto(k, ch)))
 }
@@ -71,7 +71,7 @@ func CarryOut(ctx context.Context, a *cli.App, s *vault.Session, meant func(requ
 				return waiting, err
 			}
 		case k.State.Open():
-			PrintCase(a, k, s.Charter())
+			PrintCase(a, k, s.Replica.Charter())
 			waiting = append(waiting, k)
 		}
 	}

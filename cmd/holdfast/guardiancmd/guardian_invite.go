@@ -140,12 +140,12 @@ func afterVerify(ctx context.Context, a *cli.App, i invite.Invitation) string {
 		return "name them with --guardian " + shell.Quote(i.Name) + " in holdfast setup PATH; or, if the vault exists: " + add
 	}
 	defer s.Close()
-	switch _, serves := s.Charter().Guardian(i.Key); {
+	switch _, serves := s.Replica.Charter().Guardian(i.Key); {
 	case serves:
 		return "the vault has this key already, so there is nothing to change"
-	case guardians.Named(s.Charter(), i.Name):
+	case guardians.Named(s.Replica.Charter(), i.Name):
 		return "to request that this key replaces the old one: " + guarding.ReplaceCommand(i.Name)
-	case len(s.Charter().Guardians) == 0:
+	case len(s.Replica.Charter().Guardians) == 0:
 		return "a vault needs two guardians or more; when all are verified, name them in one command: " +
 			strings.Replace(add, " --phrase", " --add-guardian NAME --phrase", 1)
 	}

@@ -111,8 +111,8 @@ func (q *inquiry) versions(ctx context.Context, arg string, f historyFlags) ([]*
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
-	case len(all) == 0 && q.session.Doubt() != nil:
-		return nil, poll.Absent(at, snapshot.ErrNotFound, q.session.Doubt())
+	case len(all) == 0 && q.session.Replica.Doubt() != nil:
+		return nil, poll.Absent(at, snapshot.ErrNotFound, q.session.Replica.Doubt())
 	case len(all) == 0 && q.failure == nil:
 		return nil, exit.WithHint(fmt.Errorf("%s was not found in %s", at, prose.Plural(len(snaps), "snapshot")), exit.Failed, "holdfast find NAME searches all folders")
 	}

@@ -86,7 +86,7 @@ func inquire(ctx context.Context, a *cli.App, ask func(*inquiry) error) error {
 		return err
 	}
 	defer s.Close()
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		return snaps.ErrMayNotRead()
 	}
 	q := &inquiry{App: a, session: s, standing: st, told: map[string][]string{}}

@@ -72,8 +72,8 @@ func (q *inquiry) measureVault(ctx context.Context, chosen []catalog.Snapshot, f
 
 // addDisks counts what no entry names too, such as leftovers and logs, if the vault is in this machine's store.
 func (v *vaultSizes) addDisks(ctx context.Context, s *vault.Session) {
-	if l, err := seats.Load(s.Home.Dir); err == nil && l.Network() == s.Charter().Network {
-		disks := space.OfDisks(ctx, s.Home.Dir, seats.Gauges(s.Home.Dir, l, s.Options.Now()))
+	if l, err := seats.Load(s.Replica.Home.Dir); err == nil && l.Network() == s.Replica.Charter().Network {
+		disks := space.OfDisks(ctx, s.Replica.Home.Dir, seats.Gauges(s.Replica.Home.Dir, l, s.Replica.Options.Now()))
 		v.Disks, v.onDisks = space.JSON(disks), space.Sum(disks).TakersText()
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // newsForPage lists what holdfast news shows on a terminal. Several may run at once, so each has an App of its own.
 func newsForPage(ctx context.Context, s *vault.Session) overview.News {
-	a := &cli.App{Out: io.Discard, Err: io.Discard, Vault: s.Name(), Hints: &cli.HintFlags{}, Stored: &cli.Stored{}}
+	a := &cli.App{Out: io.Discard, Err: io.Discard, Vault: s.Replica.Name(), Hints: &cli.HintFlags{}, Stored: &cli.Stored{}}
 	l, err := announce.List(ctx, a, s, false)
 	all := overview.News{MayLack: err != nil || !l.IsComplete() || a.ToldCount() > 0}
 	for _, line := range announce.VoiceOf(s).Lines(l.News) {

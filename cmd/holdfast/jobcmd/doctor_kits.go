@@ -48,11 +48,11 @@ func kitHint(h local.Home, path string) string {
 // storedKits names the files of the vault's kit that its own snapshots have. Only new words cure that for certain: a
 // reader may have taken the old ones, and holds and off-site copies keep what a rewrite takes out.
 func (e *examination) storedKits(ctx context.Context, s *vault.Session) {
-	if s.CheckRead() != nil {
+	if s.Replica.CheckRead() != nil {
 		return
 	}
 	search := doctor.StoredKitSearch{
-		Catalog: s.Catalog, Kit: keptkit.NewMatcher(e.home, s.Profile), Paths: slices.Concat(keptkit.Paths(e.home), e.onDisk.Found),
+		Catalog: s.Catalog, Kit: keptkit.NewMatcher(e.home, s.Replica.Profile), Paths: slices.Concat(keptkit.Paths(e.home), e.onDisk.Found),
 	}
 	found, err := search.Run(ctx)
 	for _, kit := range found {

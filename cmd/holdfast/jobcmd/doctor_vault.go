@@ -76,28 +76,28 @@ func (e *examination) network(ctx context.Context) (err error) {
 			err = exit.WithHint(err, exit.NoRight, lapse.Next)
 		}
 	}()
-	st, err := s.Sync(ctx)
+	st, err := s.Replica.Sync(ctx)
 	if err != nil {
 		return err
 	}
-	store := situation.Of(e.home.Dir, s.Charter())
-	e.a.SetOwnStore(situation.IsOneStore(s.Charter()))
+	store := situation.Of(e.home.Dir, s.Replica.Charter())
+	e.a.SetOwnStore(situation.IsOneStore(s.Replica.Charter()))
 	if e.alone = store.Alone; e.alone {
-		e.seats(st, s.Charter().Quorum(), store)
+		e.seats(st, s.Replica.Charter().Quorum(), store)
 	} else {
-		e.members(st, s.Charter().Quorum())
+		e.members(st, s.Replica.Charter().Quorum())
 		e.clock(st.Clock)
 	}
-	g, err := ledger.ReadGrant(s.Profile.Grant)
-	if err = cmp.Or(s.CheckGrant(), err); err != nil {
+	g, err := ledger.ReadGrant(s.Replica.Profile.Grant)
+	if err = cmp.Or(s.Replica.CheckGrant(), err); err != nil {
 		return err
 	}
-	if _, enrolled := s.History.Grants[s.Device()]; !enrolled {
+	if _, enrolled := s.Replica.History.Grants[s.Replica.Device()]; !enrolled {
 		e.note(node.Bad, "grant", hintEnrolAgain, "%s not list this device", e.a.OutTerms("the members do", "the store does"))
 		return nil
 	}
-	g.Name = s.History.DeviceRef(s.Device())
-	e.grant(g, s.Options.Now())
+	g.Name = s.Replica.History.DeviceRef(s.Replica.Device())
+	e.grant(g, s.Replica.Options.Now())
 	f := health.Gather(ctx, s, st)
 	if g.Rights.CanAppend() {
 		e.room(f)
@@ -107,7 +107,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 		e.note(node.Dubious, "members", health.HintHostName, "%s", health.EntranceText(only))
 	}
 	e.storedKits(ctx, s)
-	e.ends(f, s.Device())
+	e.ends(f, s.Replica.Device())
 	e.concerns(f, g.Rights.CanAppend())
 	return nil
 }
@@ -183,8 +183,8 @@ func (e *examination) room(f health.Facts) {
 
 func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 	switch st, standing := f.Status, f.Standing; {
-	case s.Profile.CheckKeys() != nil:
-		e.failed("backup", s.Profile.CheckKeys())
+	case s.Replica.Profile.CheckKeys() != nil:
+		e.failed("backup", s.Replica.Profile.CheckKeys())
 	case f.Unchecked[health.PartData] != nil:
 		e.failed("backup", f.Unchecked[health.PartData])
 	case !st.AcceptsBackups():

@@ -69,9 +69,9 @@ func takesBackups(ctx context.Context, a *cli.App, h local.Home, name string) bo
 		return false
 	}
 	defer s.Close()
-	if !s.Rights().CanAppend() {
+	if !s.Replica.Rights().CanAppend() {
 		return false
 	}
-	_, _ = s.Sync(ctx) // any failure but a lack of votes is for the backup to report
-	return s.Voters().Accept()
+	_, _ = s.Replica.Sync(ctx) // any failure but a lack of votes is for the backup to report
+	return s.Replica.Voters().Accept()
 }

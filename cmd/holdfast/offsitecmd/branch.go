@@ -164,7 +164,7 @@ func (a *answering) findLacking() error {
 	if err != nil {
 		return err
 	}
-	for _, lane := range a.session.History.Lanes {
+	for _, lane := range a.session.Replica.History.Lanes {
 		for _, l := range lane {
 			known[l.CID] = true
 		}

@@ -95,11 +95,11 @@ func (a *answering) answer(ctx context.Context) error {
 			return err
 		}
 	}
-	before := a.session.Charter().CID()
+	before := a.session.Replica.Charter().CID()
 	err := vaultcmd.ReportOn(ctx, a.App, a.session, a.free.yes, func() (charters.Changed, error) {
 		return a.session.Charters.Change(ctx, a.kit.Entropy, charters.Change{Renew: true})
 	})
-	if err != nil || a.session.Charter().CID() == before {
+	if err != nil || a.session.Replica.Charter().CID() == before {
 		return err
 	}
 	answered := a.unread
@@ -133,7 +133,7 @@ func (a *answering) confirm(ctx context.Context) error {
 
 // keep fails unless the vault has everything afterwards.
 func (a *answering) keep(ctx context.Context) error {
-	if err := a.session.CheckRead(); err != nil {
+	if err := a.session.Replica.CheckRead(); err != nil {
 		return exit.WithHint(err, exit.NoRight, "add this copy on a machine that may read the vault, and keep the branch there; then reject it here")
 	}
 	isWhole := len(a.unread) == 0
@@ -187,7 +187,7 @@ func (a *answering) carry(ctx context.Context, from *vault.Session, b lackedBran
 // warnOfRest names what was not carried, and returns how much that is.
 func (a *answering) warnOfRest(from *vault.Session, b lackedBranch, plan *carry.Copy) (count int) {
 	for _, e := range b.Own {
-		if e.Height > from.History.Height(e.Lane) {
+		if e.Height > from.Replica.History.Height(e.Lane) {
 			count++
 		}
 	}

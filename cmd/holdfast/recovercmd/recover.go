@@ -188,7 +188,7 @@ func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st po
 		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // setup reports that
 		return machines
 	})
-	warnWithoutQuorum(f.plan.App, s.Charter(), st)
+	warnWithoutQuorum(f.plan.App, s.Replica.Charter(), st)
 	f.plan.printNext(f.setupSteps(ctx, s))
 	return err
 }

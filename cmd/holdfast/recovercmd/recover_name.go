@@ -63,7 +63,7 @@ func nameInBackups(ctx context.Context, a *cli.App, h local.Home) string {
 		return ""
 	}
 	defer s.Close()
-	if _, err := s.Sync(ctx); err != nil {
+	if _, err := s.Replica.Sync(ctx); err != nil {
 		return ""
 	}
 	machines, _ := settings.Read(ctx, s.Catalog, time.Time{})

@@ -81,8 +81,8 @@ func (f recoverFlags) hasKit() bool {
 // setupSteps follow a recovery from the nodes of a network or of a store.
 func (f recoverFlags) setupSteps(ctx context.Context, s *vault.Session) []nextStepMessage {
 	var which []string
-	if names, _ := s.Home.Names(); len(names) > 1 {
-		which = repeated("--vault", s.Profile.Name)
+	if names, _ := s.Replica.Home.Names(); len(names) > 1 {
+		which = repeated("--vault", s.Replica.Profile.Name)
 	}
 	if st, stopped := move.StoppageOf(ctx, s); stopped {
 		return f.stoppedSteps(st, which)

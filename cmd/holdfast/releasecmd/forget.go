@@ -134,7 +134,7 @@ func followChoice(ctx context.Context, a *cli.App, s *vault.Session, choice forg
 		unheld = holdKept(ctx, a, s, choice, !f.Apply)
 	}
 	if !f.Apply {
-		needsKit := named && len(s.Charter().Guardians) == 0
+		needsKit := named && len(s.Replica.Charter().Guardians) == 0
 		tellPreview(a, choice, f.DryRun, needsKit && f.Phrase == "")
 		return nil
 	}
@@ -230,7 +230,7 @@ func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choic
 	for _, k := range waiting {
 		a.Say("request %.8s is %s: %s; the same command carries it out when it has passed", k.ID(), k.State, k.Why)
 		if k.NeedsAttention() {
-			a.Say("%s; %s", newstext.WaitsFor(k, s.Charter()), announce.ForErr(a, newstext.WhoMayVeto(k, s.Charter())))
+			a.Say("%s; %s", newstext.WaitsFor(k, s.Replica.Charter()), announce.ForErr(a, newstext.WhoMayVeto(k, s.Replica.Charter())))
 		}
 	}
 	if text := later(c, ""); text != "" {

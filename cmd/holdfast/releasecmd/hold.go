@@ -95,7 +95,7 @@ func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
 	if _, err := s.Begin(ctx); err != nil {
 		return err
 	}
-	until, err := f.end(refs, s.Options.Now())
+	until, err := f.end(refs, s.Replica.Options.Now())
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
 	}
 	snaps.TellUnmatchedFilter(ctx, s, f.filter, a.Warn)
 	var wanted []vault.Hold
-	strictUntil := f.strictEnd(s.Charter(), until, s.Options.Now())
+	strictUntil := f.strictEnd(s.Replica.Charter(), until, s.Replica.Options.Now())
 	for _, snap := range chosen { // the second hold is passed over unless it lasts longer
 		id := snap.Link.CID
 		wanted = append(wanted, vault.Hold{Snapshot: id, Until: strictUntil, Strict: true}, vault.Hold{Snapshot: id, Until: until})
@@ -118,11 +118,11 @@ func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
 	if err == nil {
 		err = carry.PassLateHolds(ctx, s, chosen)
 	}
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	for _, snap := range chosen {
 		fresh := slices.ContainsFunc(added, func(h vault.Hold) bool { return h.Snapshot == snap.Link.CID })
 		if fresh || err == nil {
-			printHeld(a, snap, kept[snap.Link.CID], s.Options.Now())
+			printHeld(a, snap, kept[snap.Link.CID], s.Replica.Options.Now())
 		}
 		if !fresh && err == nil {
 			a.Say("snapshot %.8s was already held that long; a hold cannot be shortened", snap.ID())
@@ -163,10 +163,10 @@ func holdKept(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice
 		return err
 	}
 	added, err := s.Hold(ctx, wanted)
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	for _, h := range added {
 		if a.JSON {
-			printHeld(a, c.Judged[h.Snapshot.Hex()], kept[h.Snapshot], s.Options.Now())
+			printHeld(a, c.Judged[h.Snapshot.Hex()], kept[h.Snapshot], s.Replica.Options.Now())
 		}
 	}
 	if len(added) > 0 {
@@ -195,9 +195,9 @@ func listHolds(ctx context.Context, a *cli.App, accept bool) error {
 	if err != nil {
 		return err
 	}
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	for _, snap := range held {
-		printHeld(a, snap, kept[snap.Link.CID], s.Options.Now())
+		printHeld(a, snap, kept[snap.Link.CID], s.Replica.Options.Now())
 	}
 	kinds := datakind.NewReport()
 	snapshots, objects := catalog.CountKinds(held)

@@ -27,7 +27,7 @@ func listLockedHolds(ctx context.Context, a *cli.App, s *vault.Session, st poll.
 		}
 		return
 	}
-	kept, now := s.History.Kept(), s.Options.Now()
+	kept, now := s.Replica.History.Kept(), s.Replica.Options.Now()
 	for _, l := range commits.Held(ctx, s.Replica) {
 		if k := kept[l.CID]; now.Before(ledger.Time(k.Until)) {
 			l.Time = cmp.Or(l.Time, releases.MadeAt(l))

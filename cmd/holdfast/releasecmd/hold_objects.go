@@ -40,14 +40,14 @@ func holdObjects(ctx context.Context, s *vault.Session) error {
 	if _, err := s.Begin(ctx); err != nil {
 		return err
 	}
-	if s.Rights() != ledger.Full {
+	if s.Replica.Rights() != ledger.Full {
 		return fmt.Errorf("%w: holding the objects of all devices needs full rights", replica.ErrNoRight)
 	}
-	exposed, err := s.Catalog.ExposedObjects(ctx, s.DeviceLanes())
+	exposed, err := s.Catalog.ExposedObjects(ctx, s.Replica.DeviceLanes())
 	switch {
 	case err != nil || len(exposed) == 0:
 		return err
-	case !s.Charter().Upgraded():
+	case !s.Replica.Charter().Upgraded():
 		return explainHold(vault.ErrNoHolds)
 	}
 	return exit.WithHint(errors.New("some objects have got no hold"), exit.Failed, "run the same command again when the cause above is gone")
@@ -55,8 +55,8 @@ func holdObjects(ctx context.Context, s *vault.Session) error {
 
 // holdObjectsFirst comes before a deletion, and waits for the lock only if an object is exposed.
 func holdObjectsFirst(ctx context.Context, a *cli.App, s *vault.Session) {
-	exposed, _ := s.Catalog.ExposedObjects(ctx, s.DeviceLanes()) // the choice of snapshots reports a failure
-	if len(exposed) > 0 && s.Rights() == ledger.Full {
+	exposed, _ := s.Catalog.ExposedObjects(ctx, s.Replica.DeviceLanes()) // the choice of snapshots reports a failure
+	if len(exposed) > 0 && s.Replica.Rights() == ledger.Full {
 		if _, err := s.Begin(ctx); err != nil {
 			a.Warn("routine expiry can delete objects that an earlier release has stored, and they cannot be held now: %v", err)
 		}

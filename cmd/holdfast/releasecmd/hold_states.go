@@ -19,13 +19,13 @@ import (
 
 // listHeldStates prints the held states of the buckets, and returns how many there are.
 func listHeldStates(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (int, error) {
-	if !s.Catalog.HasBuckets() || !s.Rights().CanRead() {
+	if !s.Catalog.HasBuckets() || !s.Replica.Rights().CanRead() {
 		return 0, nil
 	}
 	states, err := bucketview.HeldStates(ctx, s.Replica, st)
-	kept := s.History.Kept()
+	kept := s.Replica.History.Kept()
 	for _, state := range states {
-		printState(a, state, ledger.Time(kept[state.Entry].StrictUntil), s.Options.Now())
+		printState(a, state, ledger.Time(kept[state.Entry].StrictUntil), s.Replica.Options.Now())
 	}
 	return len(states), err
 }
@@ -54,8 +54,8 @@ func printState(a *cli.App, s tablestore.State, strictUntil, now time.Time) {
 // acceptLongPast ends the alarms of this profile's read-only gateways, and names each.
 func acceptLongPast(ctx context.Context, a *cli.App, s *vault.Session) error {
 	var ended []concern.Concern
-	accept := func(b *longpast.Book) { ended = b.Accept(longpast.Of(s.Chain())) }
-	if _, err := longpast.ChangeBook(ctx, s.Home.TrusteePastFile(s.Name()), accept); err != nil {
+	accept := func(b *longpast.Book) { ended = b.Accept(longpast.Of(s.Replica.Chain())) }
+	if _, err := longpast.ChangeBook(ctx, s.Replica.Home.TrusteePastFile(s.Replica.Name()), accept); err != nil {
 		return err
 	}
 	for _, c := range ended {

@@ -32,7 +32,7 @@ func inDocket(ctx context.Context, a *cli.App, f access.VisitorFlags, do func(de
 	facts := func(ctx context.Context, asked ...requests.Case) []visit.Facts {
 		return visit.FactsAt(ctx, s.Replica, asked...)
 	}
-	return do(deleting.OpenDocket{Desk: s.Requests, Charter: s.Charter(), Session: s, Address: cli.AnsweringAddress(s), Facts: facts})
+	return do(deleting.OpenDocket{Desk: s.Requests, Charter: s.Replica.Charter(), Session: s, Address: cli.AnsweringAddress(s), Facts: facts})
 }
 
 // atCase is inDocket for one request.

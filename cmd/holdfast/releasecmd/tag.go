@@ -96,11 +96,11 @@ func tag(ctx context.Context, a *cli.App, refs []string, f tagFlags, edit catalo
 	}
 	defer s.Close()
 	if f.dryRun {
-		_, err = s.Sync(ctx)
+		_, err = s.Replica.Sync(ctx)
 	} else {
 		_, err = s.Begin(ctx)
 	}
-	if err := cmp.Or(err, s.CheckRead()); err != nil {
+	if err := cmp.Or(err, s.Replica.CheckRead()); err != nil {
 		return err
 	}
 	if f.dryRun {
@@ -142,7 +142,7 @@ func warnRequested(ctx context.Context, a *cli.App, s *vault.Session, tagged []c
 		named := slices.DeleteFunc(slices.Clone(k.Request.Targets), func(t ident.CID) bool { return !chosen[t] })
 		if k.State.Open() && len(named) > 0 && slices.Contains(kinds, k.Request.Kind) {
 			a.Warn("request %.8s asks to delete %d of these snapshots, such as %.8s, and %s does not stop it; %s",
-				k.ID(), len(named), named[0].Hex(), added, newstext.WhoMayVeto(k, s.Charter()))
+				k.ID(), len(named), named[0].Hex(), added, newstext.WhoMayVeto(k, s.Replica.Charter()))
 		}
 	}
 }
@@ -195,7 +195,7 @@ func tagLog(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	defer s.Close()
-	if err := s.CheckRead(); err != nil {
+	if err := s.Replica.CheckRead(); err != nil {
 		return err
 	}
 	records, err := s.Catalog.TagRecords(ctx)

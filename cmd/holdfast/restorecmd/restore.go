@@ -215,7 +215,7 @@ func Restore(ctx context.Context, a *cli.App, arg string, f RestoreFlags) error 
 
 // RestoreIn restores from the network of an open vault.
 func RestoreIn(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing, arg string, f RestoreFlags) error {
-	if err := f.setTime(s.Options.Now()); err != nil { // by the members' clocks
+	if err := f.setTime(s.Replica.Options.Now()); err != nil { // by the members' clocks
 		return err
 	}
 	src := RestoreSource{Source: restore.FromCatalog(s.Catalog), network: s, standing: st}
@@ -275,11 +275,11 @@ func Whose(snap catalog.Snapshot) string {
 
 // everything restores the newest snapshot of every host and source.
 func (r *Restoring) everything(ctx context.Context, s *vault.Session) error {
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		return snaps.ErrMayNotRead()
 	}
 	if s.Catalog.OnlyBuckets() {
-		return poll.Absent("a snapshot", fmt.Errorf("%w: %w", catalog.ErrNoSnapshot, catalog.ErrOnlyBuckets), s.Doubt())
+		return poll.Absent("a snapshot", fmt.Errorf("%w: %w", catalog.ErrNoSnapshot, catalog.ErrOnlyBuckets), s.Replica.Doubt())
 	}
 	hosts, err := s.Catalog.AllHosts(ctx, r.flags.filter)
 	if err != nil {

@@ -30,7 +30,7 @@ func openLatest(s *shoptest.Shop) (*vault.Session, catalog.Snapshot) {
 	session, err := vault.Open(s.Context(), h, "shop", local.Options{Reads: true})
 	s.Must(err)
 	s.Cleanup(func() { session.Close() })
-	_, err = session.Sync(s.Context())
+	_, err = session.Replica.Sync(s.Context())
 	s.Must(err)
 	snap, err := session.Catalog.Resolve(s.Context(), catalog.Latest, catalog.Filter{})
 	s.Must(err)
@@ -83,13 +83,13 @@ func TestLibraryDeletesWhatTheCommandDeletes(t *testing.T) {
 		t.Errorf("chunks without their snapshot: %v", err)
 	}
 
-	keys, shop := session.Home.VaultDir("shop"), snapshot.PathIn(s.Path("srv", "shop"))
+	keys, shop := session.Replica.Home.VaultDir("shop"), snapshot.PathIn(s.Path("srv", "shop"))
 	if err := direct(view, shop, keys); !errors.Is(err, snapshot.ErrDeleteUnsafe) {
 		t.Errorf("into the folder of the keys: %v", err)
 	}
-	s.Must(direct(view, shop, session.Home.Dir))
-	got, err := session.Restore(t.Context(), snap, vault.Restore{Path: shop, Target: session.Home.Dir, Delete: true})
-	if _, lost := session.Home.Load("shop"); err != nil || lost != nil || len(got.Own) != 1 {
+	s.Must(direct(view, shop, session.Replica.Home.Dir))
+	got, err := session.Restore(t.Context(), snap, vault.Restore{Path: shop, Target: session.Replica.Home.Dir, Delete: true})
+	if _, lost := session.Replica.Home.Load("shop"); err != nil || lost != nil || len(got.Own) != 1 {
 		t.Errorf("above the folder of the keys: %+v, %v, %v", got, err, lost)
 	}
 }

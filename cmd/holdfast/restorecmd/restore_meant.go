@@ -35,7 +35,7 @@ type meant struct {
 // withMeantPath gives a better hint to the error of a restore that has not found its argument.
 func (r *Restoring) withMeantPath(ctx context.Context, s *vault.Session, arg string, err error) error {
 	isAbsent := errors.Is(err, snapshot.ErrNotFound) || errors.Is(err, catalog.ErrNoSnapshot)
-	if !isAbsent || s.Doubt() != nil {
+	if !isAbsent || s.Replica.Doubt() != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, searchLimit)
@@ -82,8 +82,8 @@ func searched(ctx context.Context, s *vault.Session, ref string, f catalog.Filte
 	all = slices.DeleteFunc(catalog.InOrder(all), func(snap catalog.Snapshot) bool { return !snap.Open })
 	slices.Reverse(all)
 	if ref == catalog.Latest { // a restore prefers this device's
-		own := slices.DeleteFunc(slices.Clone(all), func(snap catalog.Snapshot) bool { return snap.Maker() != s.Device() })
-		return append(own, slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { return snap.Maker() == s.Device() })...)
+		own := slices.DeleteFunc(slices.Clone(all), func(snap catalog.Snapshot) bool { return snap.Maker() != s.Replica.Device() })
+		return append(own, slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { return snap.Maker() == s.Replica.Device() })...)
 	}
 	named, err := catalog.Named(all, ref)
 	if err != nil {

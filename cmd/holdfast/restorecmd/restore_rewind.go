@@ -57,7 +57,7 @@ func (r *Restoring) tellCarried(snap catalog.Snapshot) {
 
 // undoDeletion takes what --from-trash chooses out of the trash.
 func (r *Restoring) undoDeletion(ctx context.Context, s *vault.Session, trash restore.Trash) error {
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		return snaps.ErrMayNotRead()
 	}
 	key, err := access.KeyOf(r.App, s, r.flags.keys)

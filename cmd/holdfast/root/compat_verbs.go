@@ -108,6 +108,6 @@ func catConfig(c *cobra.Command, a *cli.App, what string) error {
 		return err
 	}
 	defer s.Close()
-	a.EmitDocument(resticConfig{s.Vault().Hex()})
+	a.EmitDocument(resticConfig{s.Replica.Vault().Hex()})
 	return nil
 }

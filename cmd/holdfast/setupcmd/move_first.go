@@ -209,7 +209,7 @@ func (s *session) stoppageOf(ctx context.Context, h local.Home, name string) (_ 
 		return move.Stoppage{}, false
 	}
 	defer v.Close()
-	if _, err := v.Sync(ctx); err != nil {
+	if _, err := v.Replica.Sync(ctx); err != nil {
 		return move.Stoppage{}, false
 	}
 	return move.StoppageOf(ctx, v)

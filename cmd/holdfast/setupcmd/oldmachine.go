@@ -28,7 +28,7 @@ func (s *session) findOldMachines(ctx context.Context) {
 	v, err := s.Open(ctx)
 	if err == nil {
 		defer v.Close()
-		_, err = v.Sync(ctx)
+		_, err = v.Replica.Sync(ctx)
 	}
 	if err != nil {
 		s.Warn("the vault's other machines cannot be listed: %v", err)
@@ -48,7 +48,7 @@ func machineText(d history.Device) string {
 // oldMachineStep comes before the first backup, which a revoked machine then cannot read. Without --revoke or a
 // person's yes it revokes none: that cannot be undone.
 func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
-	isNew := s.start == startKit || s.phrase != "" && v.History.Height(v.Device()) == 0 && len(v.History.Devices()) > 1
+	isNew := s.start == startKit || s.phrase != "" && v.Replica.History.Height(v.Replica.Device()) == 0 && len(v.Replica.History.Devices()) > 1
 	if !isNew && len(s.revoke) == 0 {
 		return
 	}
@@ -76,14 +76,14 @@ func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
 }
 
 func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref string) {
-	namesakes := slices.DeleteFunc(v.History.Devices(), func(d history.Device) bool {
-		return d.Grant.Name != ref || d.Grant.Device == v.Device()
+	namesakes := slices.DeleteFunc(v.Replica.History.Devices(), func(d history.Device) bool {
+		return d.Grant.Name != ref || d.Grant.Device == v.Replica.Device()
 	})
 	if len(namesakes) == 1 { // this machine often has the old one's name
 		ref = namesakes[0].Grant.Device.String()
 	}
-	d, err := v.FindDevice(ref)
-	if err == nil && d.Grant.Device == v.Device() {
+	d, err := v.Replica.FindDevice(ref)
+	if err == nil && d.Grant.Device == v.Replica.Device() {
 		err = errors.New("that is this machine")
 	}
 	if err == nil {
@@ -107,7 +107,7 @@ func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref strin
 func (s *session) tellOldNode(v *vault.Session) {
 	const replace = "holdfast vault change --follow-network --phrase-file KIT"
 	former, known := setup.FormerSelves(s.home)
-	c, answering := v.Charter(), setup.Answering(v)
+	c, answering := v.Replica.Charter(), setup.Answering(v)
 	for _, p := range former {
 		if slices.Contains(answering, p.Key) {
 			continue

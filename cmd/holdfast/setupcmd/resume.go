@@ -94,7 +94,7 @@ func (s *session) readResumeFlags() (err error) {
 // recallStep asks the vault what the machines did that this one may have replaced.
 func (s *session) recallStep(ctx context.Context, v *vault.Session) {
 	record, damaged := s.lostBook().Load()
-	isNew := s.start == startKit || s.phrase != "" && v.History.Height(v.Device()) == 0
+	isNew := s.start == startKit || s.phrase != "" && v.Replica.History.Height(v.Replica.Device()) == 0
 	isFirst := len(record.Machines) == 0 && (isNew || s.takeOver || len(s.revoked) > 0)
 	if !s.recalls || !isFirst && !record.Unread && damaged == nil && s.asOf.IsZero() {
 		return
@@ -105,7 +105,7 @@ func (s *session) recallStep(ctx context.Context, v *vault.Session) {
 		_ = s.lostBook().Update(func(r *resume.Record) { r.Unread = true }) // the step has failed in any case
 		return
 	}
-	found = s.likelyLost(slices.DeleteFunc(found, func(m settings.Machine) bool { return m.Device == v.Device() }))
+	found = s.likelyLost(slices.DeleteFunc(found, func(m settings.Machine) bool { return m.Device == v.Replica.Device() }))
 	if len(found) == 0 && !resume.Any(s.home) {
 		return
 	}
@@ -214,7 +214,7 @@ func (s *session) nameLosses(ctx context.Context) {
 		return // each backup has warned of its own loss
 	}
 	defer v.Close()
-	if _, err := v.Sync(ctx); err != nil {
+	if _, err := v.Replica.Sync(ctx); err != nil {
 		return
 	}
 	losses, _ := lossalarm.OfBackups(ctx, v)

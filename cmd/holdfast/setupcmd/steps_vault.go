@@ -115,12 +115,12 @@ func (s *session) openSteps(ctx context.Context) error {
 		return err
 	}
 	defer v.Close()
-	s.id, s.charter, s.full = v.Vault(), v.Charter(), v.Rights() == ledger.Full
+	s.id, s.charter, s.full = v.Replica.Vault(), v.Replica.Charter(), v.Replica.Rights() == ledger.Full
 	if s.written.Vault != s.id {
 		s.written = setup.Written{}
 	}
 	s.kitStep()
-	if _, err := v.Sync(ctx); err != nil {
+	if _, err := v.Replica.Sync(ctx); err != nil {
 		return err
 	}
 	if s.start == startKit {
@@ -130,12 +130,12 @@ func (s *session) openSteps(ctx context.Context) error {
 		vaultcmd.Inherit(ctx, s.App, s.home, s.charter.Network, s.words.Entropy.OwnerKey())
 	}
 	if s.start != startNew {
-		s.warnOfLateTimes(v.Charter())
+		s.warnOfLateTimes(v.Replica.Charter())
 	}
 	s.oldMachineStep(ctx, v)
 	s.recallStep(ctx, v)
 	s.guardStep(ctx, v)
-	s.charter = v.Charter()
+	s.charter = v.Replica.Charter()
 	return nil
 }
 
@@ -157,7 +157,7 @@ func (s *session) kitStep() {
 // guardStep has the guardians approve new operators, once there are guardians.
 func (s *session) guardStep(ctx context.Context, v *vault.Session) {
 	const goal = "The guardians do not approve new operators yet"
-	words, c := s.words, v.Charter()
+	words, c := s.words, v.Replica.Charter()
 	if words == nil {
 		words = s.written.Kit
 	}

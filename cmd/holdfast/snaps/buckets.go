@@ -81,11 +81,11 @@ type Bucket struct {
 
 // Open reads the bucket through a session whose Sync has just given st.
 func (b BucketFlags) Open(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (_ *Bucket, err error) {
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		return nil, ErrMayNotRead()
 	}
 	out := &Bucket{}
-	if out.At, err = b.time(s.Options.Now()); err != nil { // by the members' clocks
+	if out.At, err = b.time(s.Replica.Options.Now()); err != nil { // by the members' clocks
 		return nil, err
 	}
 	if out.table, err = b.openTable(ctx, s, st, out.At); err != nil {
@@ -155,7 +155,7 @@ func CountBuckets(ctx context.Context, a *cli.App, s *vault.Session, st poll.Sta
 	var err error
 	switch {
 	case !s.Catalog.HasBuckets():
-	case !s.Rights().CanRead():
+	case !s.Replica.Rights().CanRead():
 		r.Leave("this device may not read", datakind.InBuckets()...)
 		return nil
 	default:

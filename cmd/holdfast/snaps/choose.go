@@ -53,7 +53,7 @@ func NeedPath(arg string) error {
 
 // ToRead finds the snapshot that a command reads, to get at the path sub in it.
 func ToRead(ctx context.Context, s *vault.Session, ref, sub string, f catalog.Filter) (catalog.Snapshot, error) {
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		return catalog.Snapshot{}, ErrMayNotRead()
 	}
 	f.Holds = sub

@@ -110,7 +110,7 @@ func printLocked(a *cli.App, v locked.Version) {
 
 // OpenLocked reads the buckets and their holds, through a session whose Sync has just given st. Closing the table closes the set.
 func OpenLocked(ctx context.Context, s *vault.Session, st poll.Standing) (*bucketview.Table, *locked.Set, error) {
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		return nil, nil, ErrMayNotRead()
 	}
 	t, err := bucketview.OpenWithHolds(ctx, s.Replica, st)

@@ -97,7 +97,7 @@ func checkVault(ctx context.Context, a *cli.App, o check.Options, refs []string)
 	if err := requireSnapshots(ctx, a, s.Catalog, refs); err != nil {
 		return err
 	}
-	if !s.Rights().CanRead() {
+	if !s.Replica.Rights().CanRead() {
 		o.Trees = false
 	}
 	h, err := check.Run(ctx, s, o)
@@ -112,7 +112,7 @@ func checkVault(ctx context.Context, a *cli.App, o check.Options, refs []string)
 	health.CountCopies(s, &now)
 	health.FindLeads(ctx, s, &now)
 	findings := h.Findings(now, st)
-	PrintCheck(a, h, now, s.Charter(), st, time.Since(start))
+	PrintCheck(a, h, now, s.Replica.Charter(), st, time.Since(start))
 	switch {
 	case len(h.IllCoded) > 0 || h.Missing > 0 || len(h.False) > 0:
 		return exit.WithHint(errBadData, exit.Integrity, "the damaged items are listed above; restore from another snapshot")
@@ -134,7 +134,7 @@ func checkVault(ctx context.Context, a *cli.App, o check.Options, refs []string)
 	case findings.Missing > 0:
 		return exit.AwaitNodes(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
-	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(findings), notSafe(findings))
+	return cmp.Or(closedEnd(h.Closed, s.Replica.History.Revoked), incomplete(findings), notSafe(findings))
 }
 
 // lostItems is the error for items that no copy of this machine has.

@@ -23,13 +23,13 @@ func runAudit(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	defer s.Close()
-	st, err := s.Status(ctx, status.AuditSamples)
+	st, err := s.Inspector.Status(ctx, status.AuditSamples)
 	if err != nil {
 		return err
 	}
 	health.CountCopies(s, &st)
 	health.FindLeads(ctx, s, &st)
-	PrintAudit(a, st, s.Charter(), standing, time.Since(start))
+	PrintAudit(a, st, s.Replica.Charter(), standing, time.Since(start))
 	switch {
 	case st.Lied() > 0:
 		return exit.WithHint(errBadData, exit.Integrity, a.ErrTerms(

@@ -98,7 +98,7 @@ func runReceipt(ctx context.Context, a *cli.App, ref string, f receiptFlags) err
 // writeCheckpoint writes the proof that the snapshot is in its lane's checkpoint, or
 // what a witness is sent.
 func writeCheckpoint(ctx context.Context, a *cli.App, s *vault.Session, snap catalog.Snapshot, f receiptFlags) error {
-	if snap.Link.Entry.Lane != s.Device() {
+	if snap.Link.Entry.Lane != s.Replica.Device() {
 		return exit.WithHint(replica.ErrNoRight, exit.NoRight, "only the device that made the snapshot can sign its checkpoint: "+snap.Device)
 	}
 	w, err := s.Receipts.Witness(ctx)

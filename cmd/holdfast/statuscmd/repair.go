@@ -108,7 +108,7 @@ func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error
 			return ctx.Err()
 		}
 		if first {
-			r.outdated = r.session.AskForRepair(ctx)
+			r.outdated = r.session.Inspector.AskForRepair(ctx)
 		}
 		if left := missing + r.knownLosses(); left < fewest {
 			fewest, progress = left, time.Now()
@@ -121,7 +121,7 @@ func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error
 			return ctx.Err()
 		case <-time.After(max(repairLookEvery, 2*time.Since(began))): // a large vault leaves the nodes time to work
 		}
-		if r.standing, err = r.session.Sync(ctx); err != nil {
+		if r.standing, err = r.session.Replica.Sync(ctx); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (r *repairing) await(ctx context.Context, timeout time.Duration) (err error
 // look asks the holders. They may list shards that they have lost, so a second look at all files confirms that
 // nothing is missing. After a loss it takes as many samples as an audit.
 func (r *repairing) look(ctx context.Context) (err error) {
-	if r.status, err = r.session.Status(ctx, status.StatusSamples); err != nil {
+	if r.status, err = r.session.Inspector.Status(ctx, status.StatusSamples); err != nil {
 		return err
 	}
 	r.hadLoss = r.hadLoss || len(r.status.Lacking()) > 0
@@ -141,7 +141,7 @@ func (r *repairing) look(ctx context.Context) (err error) {
 	if r.hadLoss {
 		samples = status.AuditSamples
 	}
-	r.status, err = r.session.StatusOfFiles(ctx, samples)
+	r.status, err = r.session.Inspector.StatusOfFiles(ctx, samples)
 	r.hadLoss = r.hadLoss || len(r.status.Lacking()) > 0
 	return err
 }
@@ -167,7 +167,7 @@ func (r *repairing) patience(timeout time.Duration) time.Duration {
 
 func (r *repairing) show(missing, all int64) {
 	if r.app.JSON {
-		r.app.Emit(repairMessage{Vault: r.session.Vault().String(), Shards: all, Missing: missing})
+		r.app.Emit(repairMessage{Vault: r.session.Replica.Vault().String(), Shards: all, Missing: missing})
 	} else if missing > 0 {
 		r.app.Say("waiting for %d of %d %s", missing, all, r.app.ErrTerms("shards", "pieces"))
 	}
@@ -176,11 +176,11 @@ func (r *repairing) show(missing, all int64) {
 // obstacle is the error for shards that are still missing.
 func (r *repairing) obstacle(ctx context.Context) error {
 	s := r.session
-	f := health.Facts{Name: s.Name(), Vault: s.Vault(), Charter: s.Charter(), Standing: r.standing, Status: r.status, Now: r.status.Asked}
-	f.Store, f.Copies = situation.Of(s.Home.Dir, f.Charter), health.CountCopies(s, &f.Status)
+	f := health.Facts{Name: s.Replica.Name(), Vault: s.Replica.Vault(), Charter: s.Replica.Charter(), Standing: r.standing, Status: r.status, Now: r.status.Asked}
+	f.Store, f.Copies = situation.Of(s.Replica.Home.Dir, f.Charter), health.CountCopies(s, &f.Status)
 	step := f.Status.NextForGaps(r.standing)
 	code, why, next := exit.Below, "repair cannot go on", f.Store.Plan(step)
-	f.Ends = s.Ends(ctx)
+	f.Ends = s.Inspector.Ends(ctx)
 	if plan := f.PlanForEnds(step); plan != nil {
 		next = plan
 	}

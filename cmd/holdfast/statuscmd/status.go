@@ -77,7 +77,7 @@ func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics 
 	}
 	view := viewOf(f)
 	a.Outcome.Verdict, a.Outcome.Concerns = f.Headline(), view.concerns
-	view.space = space.OfDisks(ctx, s.Home.Dir, f.Disks)
+	view.space = space.OfDisks(ctx, s.Replica.Home.Dir, f.Disks)
 	failed := printStatus(ctx, a, s, view, verbose)
 	if metrics != "" {
 		if err := writeStatusMetrics(metrics, view); err != nil {

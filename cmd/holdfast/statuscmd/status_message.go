@@ -61,13 +61,13 @@ type statusMessage struct {
 func (statusMessage) MessageType() string { return "vault_status" }
 
 func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way) statusMessage {
-	ch, st, standing := s.Charter(), v.Status, v.Standing
+	ch, st, standing := s.Replica.Charter(), v.Status, v.Standing
 	proof := proofFieldsOf(st, standing)
 	proof.Room.roomState = roomStateOf(st.Capacity)
 	return statusMessage{
-		Name: s.Name(), Vault: s.Vault().String(), proofFields: proof, Report: v.Margin,
+		Name: s.Replica.Name(), Vault: s.Replica.Vault().String(), proofFields: proof, Report: v.Margin,
 		Answers: standing.Answers, Members: standing.Members, Silent: standing.Down(), Refused: standing.Refused, Unproved: standing.Unproved, ClockOffset: standing.Clock.Seconds(),
-		Devices: len(s.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guarding.SharesOf(ch, st),
+		Devices: len(s.Replica.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guarding.SharesOf(ch, st),
 		Told:           guarding.ToldOf(st.Told),
 		GuardiansHeard: listOf(ch.Guardians, func(g ledger.Guardian) guardianHeard { return guardianHeard{g.Name, cli.TimeIfSet(heard(g, v.Cases))} }),
 		Requests:       listOf(v.OpenCases(), func(k requests.Case) deleting.CaseMessage { return deleting.CaseMessageOf(k, ch) }),

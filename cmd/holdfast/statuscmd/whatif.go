@@ -76,7 +76,7 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 		return err
 	}
 	defer s.Close()
-	loss, err := s.WhatIf(ctx, parties)
+	loss, err := s.Inspector.WhatIf(ctx, parties)
 	if errors.Is(err, status.ErrNoParty) || errors.Is(err, status.ErrManyParties) {
 		return exit.Usagef("--lose %w", err)
 	}

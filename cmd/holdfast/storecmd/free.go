@@ -44,10 +44,10 @@ func (m *machine) free(ctx context.Context, words ownerFlags) error {
 		return err
 	}
 	defer v.Close()
-	if _, err := v.Sync(ctx); err != nil {
+	if _, err := v.Replica.Sync(ctx); err != nil {
 		return err
 	}
-	if err := m.store.CheckSole(v.Charter()); err != nil {
+	if err := m.store.CheckSole(v.Replica.Charter()); err != nil {
 		return exit.WithHint(err, exit.Forbidden, "the trash empties itself, as holdfast trash list shows, and leftovers go after 9 days")
 	}
 	return m.freeWaste(ctx, v, words)

@@ -28,20 +28,20 @@ func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words 
 		return err
 	}
 	defer v.Close()
-	if err := words.need(m, v.Charter()); err != nil {
+	if err := words.need(m, v.Replica.Charter()); err != nil {
 		return err
 	}
 	size, err := m.checkReadable(ctx, v, words.acceptsLoss, ownstore.CheckFolder(m.layout, r.Old) == nil)
 	if err != nil {
 		return err
 	}
-	return m.checkWayOn(ctx, v, r, size/int64(v.Charter().Coded().K))
+	return m.checkWayOn(ctx, v, r, size/int64(v.Replica.Charter().Coded().K))
 }
 
 // checkWayOn makes sure of the room, and of all else that the vault needs if the lost seats leave no quorum.
 func (m *machine) checkWayOn(ctx context.Context, v *vault.Session, r ownstore.Replacement, perSeat int64) error {
-	keepsQuorum := countMembers(v.Charter(), m.layout, r.Lost) <= v.Voters().MayLose()
-	if !keepsQuorum && m.store.CheckSole(v.Charter()) != nil {
+	keepsQuorum := countMembers(v.Replica.Charter(), m.layout, r.Lost) <= v.Replica.Voters().MayLose()
+	if !keepsQuorum && m.store.CheckSole(v.Replica.Charter()) != nil {
 		m.Say("%s, and others have a say in the vault, so everything has to move to a new vault with a new kit",
 			m.ErrTerms("too few seats keep their votes", "half of the store is lost"))
 		if err := ownstore.CheckRoom(m.layout, r, perSeat); err != nil {
@@ -69,11 +69,11 @@ func (m *machine) checkReadable(ctx context.Context, v *vault.Session, acceptsLo
 	if paths := store.Salvageable(); paths != nil {
 		read = situation.ReadOffline(read.Text, paths...)
 	}
-	if needed, able := v.Charter().Coded().K, v.Voters().Able; able < needed {
+	if needed, able := v.Replica.Charter().Coded().K, v.Replica.Voters().Able; able < needed {
 		err := fmt.Errorf("nothing was replaced: the other disks have %d of the %d %s that the data needs", able, needed, m.ErrTerms("seats", "parts of the store"))
 		return 0, exit.WithRemedy(err, exit.OutOfReach, append(plan, read)...)
 	}
-	st, err := v.Status(ctx, status.StatusSamples)
+	st, err := v.Inspector.Status(ctx, status.StatusSamples)
 	if err != nil || st.Withstands >= 0 {
 		return st.Report.Bytes, err
 	}
@@ -125,10 +125,10 @@ func countMembers(c ledger.Charter, l seats.Layout, some []seats.Seat) (n int) {
 
 // nameOtherVaults warns of the store's other vaults, which have lost the same votes and have words of their own.
 func (m *machine) nameOtherVaults(v *vault.Session) {
-	names, _ := v.Home.Names() // the vault was found among them
-	for _, name := range slices.DeleteFunc(names, v.Home.IsAside) {
-		p, _ := v.Home.Load(name) // its own commands report a damaged one
-		if first, _ := p.FirstCharter(); first.Network == m.layout.Network() && p.Vault != v.Vault() {
+	names, _ := v.Replica.Home.Names() // the vault was found among them
+	for _, name := range slices.DeleteFunc(names, v.Replica.Home.IsAside) {
+		p, _ := v.Replica.Home.Load(name) // its own commands report a damaged one
+		if first, _ := p.FirstCharter(); first.Network == m.layout.Network() && p.Vault != v.Replica.Vault() {
 			m.Warn("vault %s is in this store too; run the same command with --vault %s and its kit", name, name)
 		}
 	}

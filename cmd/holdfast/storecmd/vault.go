@@ -23,10 +23,10 @@ func (m *machine) openVault(ctx context.Context) (*vault.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if v.Charter().Network != m.layout.Network() {
-		return nil, errors.Join(exit.Usagef("vault %s is not in the store; name another with --vault", v.Name()), v.Close())
+	if v.Replica.Charter().Network != m.layout.Network() {
+		return nil, errors.Join(exit.Usagef("vault %s is not in the store; name another with --vault", v.Replica.Name()), v.Close())
 	}
-	if _, err := v.Sync(ctx); err != nil && exit.Explain(err).Exit != exit.Network {
+	if _, err := v.Replica.Sync(ctx); err != nil && exit.Explain(err).Exit != exit.Network {
 		return nil, errors.Join(err, v.Close())
 	}
 	return v, nil
@@ -42,26 +42,26 @@ func (m *machine) updateVault(ctx context.Context, words ownerFlags) error {
 	if err != nil {
 		return err
 	}
-	if len(v.Voters().Lost) > 0 {
+	if len(v.Replica.Voters().Lost) > 0 {
 		m.nameOtherVaults(v)
 	}
-	if v.Voters().MayLose() >= 0 || !words.mends {
+	if v.Replica.Voters().MayLose() >= 0 || !words.mends {
 		defer v.Close()
 		return m.renew(ctx, v, words)
 	}
-	if m.store.CheckSole(v.Charter()) == nil {
+	if m.store.CheckSole(v.Replica.Charter()) == nil {
 		defer v.Close()
 		return m.rescue(ctx, v, words)
 	}
-	if err := cmp.Or(words.need(m, v.Charter()), v.Close()); err != nil {
+	if err := cmp.Or(words.need(m, v.Replica.Charter()), v.Close()); err != nil {
 		return err
 	}
-	return m.moveVault(ctx, v.Name(), words)
+	return m.moveVault(ctx, v.Replica.Name(), words)
 }
 
 // rescue gives the remade seats their votes with those of the others, who are no quorum.
 func (m *machine) rescue(ctx context.Context, v *vault.Session, words ownerFlags) error {
-	if err := words.need(m, v.Charter()); err != nil {
+	if err := words.need(m, v.Replica.Charter()); err != nil {
 		return err
 	}
 	owner, err := words.owner(ctx, m, v)
@@ -81,15 +81,15 @@ func (m *machine) sayRebuilding() {
 }
 
 func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags) error {
-	lostVotes := len(v.Voters().Lost) > 0
-	newDisks := words.kit != nil && !slices.Equal(v.Charter().Members, withZones(m.layout, v.Charter().Members))
+	lostVotes := len(v.Replica.Voters().Lost) > 0
+	newDisks := words.kit != nil && !slices.Equal(v.Replica.Charter().Members, withZones(m.layout, v.Replica.Charter().Members))
 	if !lostVotes && !newDisks {
 		return nil
 	}
-	if err := words.need(m, v.Charter()); err != nil {
+	if err := words.need(m, v.Replica.Charter()); err != nil {
 		return err
 	}
-	if !v.Voters().Accept() {
+	if !v.Replica.Voters().Accept() {
 		return exit.WithHint(errors.New("the new disk is ready, but too few other "+m.ErrTerms("members", "disks")+" answer to go on"), exit.Network,
 			"bring the others back, and run the same command again; if another disk is dead, replace that one too")
 	}

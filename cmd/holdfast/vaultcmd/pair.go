@@ -87,7 +87,7 @@ func (f pairFlags) export(ctx context.Context, a *cli.App, path string) error {
 		return err
 	}
 	defer s.Close()
-	if _, err := s.Sync(ctx); err != nil {
+	if _, err := s.Replica.Sync(ctx); err != nil {
 		return err
 	}
 	text, err := devices.SharePair(s.Replica)
@@ -106,7 +106,7 @@ func (f pairFlags) export(ctx context.Context, a *cli.App, path string) error {
 	if set, err := accesskeys.Load(h.AccessKeyFile(name)); f.phrase != "" && err == nil && len(set.All()) > 0 {
 		a.Warn("the key file has access keys from before this device; after a theft, remove each: holdfast s3 key remove NAME")
 	}
-	f.print(a, h, s.Profile)
+	f.print(a, h, s.Replica.Profile)
 	a.Say("%s is secret; on the other machine run holdfast s3 pair join FILE, and then delete it on both", path)
 	a.Say("next, on both machines: holdfast serve s3 --standby")
 	return nil

@@ -113,13 +113,13 @@ type personJSON struct {
 }
 
 func vaultMessageOf(s *vault.Session) vaultMessage {
-	c := s.Charter()
+	c := s.Replica.Charter()
 	v := vaultMessage{
-		Name: s.Name(), Vault: s.Vault().String(), Network: c.Network, Code: c.Coded().String(), Quorum: c.Quorum(),
+		Name: s.Replica.Name(), Vault: s.Replica.Vault().String(), Network: c.Network, Code: c.Coded().String(), Quorum: c.Quorum(),
 		Admitted: len(c.Admitted), Retention: c.Retention, Cooling: c.Cooling, Trash: c.Trash,
 		ExpiryAfter: c.Expiry.After, ExpiryNewer: c.Expiry.Newer, Guardians: len(c.Guardians), Threshold: c.Threshold,
-		Version: c.V, StrictHolds: c.StrictHolds, GuardedMembers: c.GuardedMembers, LongPast: longpast.Of(s.Chain()),
-		Device: s.Device().String(), Rights: string(s.Rights()), Created: cli.Time(s.Created()), Charter: c.Number, Others: holders.Admitted(s.Replica),
+		Version: c.V, StrictHolds: c.StrictHolds, GuardedMembers: c.GuardedMembers, LongPast: longpast.Of(s.Replica.Chain()),
+		Device: s.Replica.Device().String(), Rights: string(s.Replica.Rights()), Created: cli.Time(s.Replica.Created()), Charter: c.Number, Others: holders.Admitted(s.Replica),
 	}
 	for _, m := range c.Members {
 		v.Members = append(v.Members, memberJSON{m.Name, m.Operator.String(), m.Node.String(), m.Zone})
@@ -135,9 +135,9 @@ func printVault(a *cli.App, s *vault.Session) {
 	showsNetwork := !a.OutHidesNetwork() || len(v.Others) > 0
 	a.Printf("vault %s   %s\n", v.Name, v.Vault)
 	if showsNetwork {
-		printMembers(a, v, s.Created())
+		printMembers(a, v, s.Replica.Created())
 	} else {
-		a.Printf("created %s\n", typed.FormatTime(s.Created()))
+		a.Printf("created %s\n", typed.FormatTime(s.Replica.Created()))
 		a.PrintSentence("kept in " + cmp.Or(prose.Some(a.Situation().Paths()), "the store of another machine"))
 	}
 	span := func(seconds int64) string {
@@ -150,18 +150,18 @@ func printVault(a *cli.App, s *vault.Session) {
 	if v.ExpiryAfter > 0 {
 		a.Printf("routine expiry after %s, with %s\n", span(v.ExpiryAfter), prose.Plural(int(v.ExpiryNewer), "newer snapshot"))
 	}
-	if skips := situation.SkippedWaits(s.Charter()); skips != "" {
+	if skips := situation.SkippedWaits(s.Replica.Charter()); skips != "" {
 		a.PrintSentence(skips)
 	}
 	if v.LongPast.On() {
 		a.Printf("long past: %s\n", v.LongPast)
 	}
 	if showsNetwork {
-		a.Printf("%s\n", versionSettings(s.Charter()))
+		a.Printf("%s\n", versionSettings(s.Replica.Charter()))
 	} else {
 		a.Printf("rules of version %d%s\n", v.Version, prose.Mark(v.StrictHolds > 0, "   strict holds of up to "+span(v.StrictHolds)))
 	}
-	guarding.PrintGuardians(a, s.Charter())
+	guarding.PrintGuardians(a, s.Replica.Charter())
 	a.Printf("this machine is device %s with rights %s\n", prose.Short(v.Device), v.Rights)
 }
 

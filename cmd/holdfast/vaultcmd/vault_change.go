@@ -215,13 +215,13 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 		return err
 	}
 	defer s.Close()
-	if _, err := s.Sync(ctx); err != nil {
+	if _, err := s.Replica.Sync(ctx); err != nil {
 		return err
 	}
 	if err := f.operators(&c, func(ref string) (ident.PublicKey, error) { return findOperator(ctx, a, s, ref) }); err != nil {
 		return err
 	}
-	c.Alter = f.past.alter(longpast.Of(s.Chain()), c.Alter)
+	c.Alter = f.past.alter(longpast.Of(s.Replica.Chain()), c.Alter)
 	if request != "" {
 		k, err := s.Requests.Case(ctx, request)
 		if err != nil {
@@ -230,7 +230,7 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 		c.Request = k.Request.CID()
 	}
 	reviewReplacements(a, s, c)
-	defer afterHandover(a, s, s.Charter(), silentMembers(s), kit, f.phrase)
+	defer afterHandover(a, s, s.Replica.Charter(), silentMembers(s), kit, f.phrase)
 	if len(edit.All)+len(edit.Add)+len(edit.Replace) > 0 {
 		return changeGuardians(ctx, a, s, kit.Entropy, edit, c, f.yes)
 	}
@@ -264,35 +264,35 @@ func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.E
 
 // ReportOn is applyChange for any way to make the change.
 func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, change func() (charters.Changed, error)) error {
-	before, voided := s.Charter(), reviewVoiding(a, s, yes)
-	past := longpast.Of(s.Chain())
-	wasReady := charters.ReadinessOf(s.Chain(), s.Options.Now()) == charters.Ready
+	before, voided := s.Replica.Charter(), reviewVoiding(a, s, yes)
+	past := longpast.Of(s.Replica.Chain())
+	wasReady := charters.ReadinessOf(s.Replica.Chain(), s.Replica.Options.Now()) == charters.Ready
 	out, err := change()
 	if unusable := new(charters.UnusableError); errors.As(err, &unusable) {
 		out.Unusable = unusable.Operators
 	}
-	if ledger.Upgrades(before, s.Charter()) {
+	if ledger.Upgrades(before, s.Replica.Charter()) {
 		a.Say("the charter is upgraded to version %d: every device, watcher and guardian of this vault now needs a current holdfast, "+
-			"and its nodes cannot go back to an older one", s.Charter().V)
+			"and its nodes cannot go back to an older one", s.Replica.Charter().V)
 	}
 	if err = versionHint(err); err != nil && !out.Done && (!out.Request.Defined() || errors.Is(err, charters.ErrKeepsRequests)) {
 		emitUnusable(a, out.Unusable)
 		return err
 	}
-	if s.Charter().CID() == before.CID() {
+	if s.Replica.Charter().CID() == before.CID() {
 		voided.told = nil
 	}
 	ReportChange(a, out, voided.told, err)
-	if now := longpast.Of(s.Chain()); now != past {
+	if now := longpast.Of(s.Replica.Chain()); now != past {
 		a.Say("%s", LongPastText(now))
 	}
 	if code, better := charters.BestCode(out.Charter); better && out.Charter.Operators() > before.Operators() {
 		a.Say("new data keeps the code %v. %d operators allow %v, but removing one of them then needs guardians: holdfast vault change --code %v --phrase-file KIT", out.Charter.Coded(), out.Charter.Operators(), code, code)
 	}
 	if out.Done && len(out.Charter.Secret) > 0 && !ledger.SameShares(before, out.Charter) {
-		a.Say("all shares are new: ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR; invited guardians need none of these flags", s.Vault())
+		a.Say("all shares are new: ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR; invited guardians need none of these flags", s.Replica.Vault())
 	}
-	if wasReady && charters.ReadinessOf(s.Chain(), s.Options.Now()) != charters.Ready && !seats.IsNetwork(before.Network) {
+	if wasReady && charters.ReadinessOf(s.Replica.Chain(), s.Replica.Options.Now()) != charters.Ready && !seats.IsNetwork(before.Network) {
 		a.Say("%s; holdfast status says how to be ready for the next loss", health.TextSpent)
 	}
 	if out.Done && ledger.Appoints(before, out.Charter) {

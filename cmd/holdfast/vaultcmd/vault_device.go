@@ -142,11 +142,11 @@ func addDevice(ctx context.Context, a *cli.App, path string, f addFlags) error {
 	key := n.Request.Device.String()
 	if a.JSON {
 		grant := vaulttext.GrantFields{Name: n.Request.Name, Device: key, Rights: n.Rights}
-		a.Emit(addedMessage{GrantFields: grant, Quota: n.Quota, Vault: s.Vault().String(), Invite: f.invite})
+		a.Emit(addedMessage{GrantFields: grant, Quota: n.Quota, Vault: s.Replica.Vault().String(), Invite: f.invite})
 		return nil
 	}
 	a.Printf("device %s %s\nrights %s\ninvite %s\n", n.Request.Name, key, n.Rights, cli.FileName(f.invite))
-	a.Say("hand %s to that machine, where the next step is: holdfast vault join %s --invite FILE", f.invite, s.Vault())
+	a.Say("hand %s to that machine, where the next step is: holdfast vault join %s --invite FILE", f.invite, s.Replica.Vault())
 	return nil
 }
 
@@ -170,7 +170,7 @@ func deviceList(a *cli.App) *cobra.Command {
 				PrintDevice(a, u)
 			}
 			if len(uses) > 1 {
-				a.Say("this machine is %s", prose.Short(s.Profile.Device.Public().String()))
+				a.Say("this machine is %s", prose.Short(s.Replica.Profile.Device.Public().String()))
 			}
 			return nil
 		},
@@ -221,8 +221,8 @@ func deviceRevoke(a *cli.App) *cobra.Command {
 			defer s.Close()
 			voided := reviewVoiding(a, s, yes)
 			r, err := s.Registry.RevokeDevice(c.Context(), kit.Entropy, args[0])
-			if errors.Is(err, devices.ErrNotRotated) && r.Device.Grant.Device == s.Device() {
-				return exit.WithHint(err, exit.NoRight, "this device has revoked itself; on another device, or after holdfast recover, run: holdfast vault device revoke "+s.Device().String()+" --phrase-file FILE")
+			if errors.Is(err, devices.ErrNotRotated) && r.Device.Grant.Device == s.Replica.Device() {
+				return exit.WithHint(err, exit.NoRight, "this device has revoked itself; on another device, or after holdfast recover, run: holdfast vault device revoke "+s.Replica.Device().String()+" --phrase-file FILE")
 			}
 			if err != nil {
 				return err

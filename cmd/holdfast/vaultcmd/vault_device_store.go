@@ -13,7 +13,7 @@ const hintOpenStore = "holdfast network invite NAME --merchant"
 
 // warnOfClosedStore says that an invitation will lead another machine nowhere.
 func warnOfClosedStore(a *cli.App, s *vault.Session) {
-	if l, err := seats.Load(s.Home.Dir); err == nil && l.Network() == s.Charter().Network && l.Listen == "" {
+	if l, err := seats.Load(s.Replica.Home.Dir); err == nil && l.Network() == s.Replica.Charter().Network && l.Listen == "" {
 		a.Warn("the store listens only on this machine; for another one, open it with %s, and repeat this command with another --invite", hintOpenStore)
 	}
 }

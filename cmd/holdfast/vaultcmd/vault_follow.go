@@ -106,12 +106,12 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	}
 	kit, err := a.ReadKit(change.phrase)
 	if err == nil {
-		err = s.CheckWords(kit.Entropy)
+		err = s.Replica.CheckWords(kit.Entropy)
 	}
 	if err != nil {
 		return err
 	}
-	defer afterHandover(a, s, s.Charter(), facts.Silent, kit, change.phrase)
+	defer afterHandover(a, s, s.Replica.Charter(), facts.Silent, kit, change.phrase)
 	return r.apply(ctx, kit.Entropy)
 }
 
@@ -120,11 +120,11 @@ func (r *following) plan() follow.Plan { return r.facts.Plan(r.skip...) }
 // pending returns the open request for the first guardians, if there is one.
 func (r *following) pending(ctx context.Context) holders.Pending {
 	open, _ := r.session.Requests.OpenCases(ctx) // a change asks again, and names what it voids
-	return requests.PendingFor(open, r.session.Charter())
+	return requests.PendingFor(open, r.session.Replica.Charter())
 }
 
 func (r *following) nextWithoutGuardians(ctx context.Context) string {
-	next := health.NextWhileWaiting(r.session.Charter(), r.pending(ctx), health.FollowNetwork()).String()
+	next := health.NextWhileWaiting(r.session.Replica.Charter(), r.pending(ctx), health.FollowNetwork()).String()
 	isRefusedNewcomer := func(s follow.Step) bool { return s.Kind == follow.Arrives && s.Outcome == follow.NeedsGuardians }
 	if slices.ContainsFunc(r.plan().Steps, isRefusedNewcomer) {
 		next += "; " + health.NextForOwnServer().String()
@@ -222,7 +222,7 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 }
 
 func (r *following) afterPreview() string {
-	if r.session.Voters().LacksAnswers() {
+	if r.session.Replica.Voters().LacksAnswers() {
 		return "too few operators answer for a change, and holdfast status says what to do first"
 	}
 	return "to make the change: " + health.HintFollow
@@ -244,17 +244,17 @@ func (r *following) apply(ctx context.Context, words seal.Entropy) error {
 			return errNotAgreed
 		}
 		plan.Change.Reason, plan.Change.RequestOnly = r.change.reason, r.change.requestOnly
-		before := r.session.Charter()
+		before := r.session.Replica.Charter()
 		err = applyChange(ctx, r.App, r.session, words, plan.Change, r.change.yes)
-		renewsKit := len(follow.HandedOver(r.session.Chain(), before)) > 0
-		changed := err == nil && r.session.Charter().CID() != before.CID()
+		renewsKit := len(follow.HandedOver(r.session.Replica.Chain(), before)) > 0
+		changed := err == nil && r.session.Replica.Charter().CID() != before.CID()
 		if changed && removesOperators && !renewsKit {
 			r.Say("the kit has the addresses of the old operators; print a new one: holdfast vault paper --phrase-file KIT")
 		}
 		if err == nil && plan.Has(follow.NeedsGuardians) {
 			r.Say("next: %s", r.nextWithoutGuardians(ctx))
 		}
-		if err != nil || !plan.Has(follow.Later) || r.session.Charter().CID() == before.CID() {
+		if err != nil || !plan.Has(follow.Later) || r.session.Replica.Charter().CID() == before.CID() {
 			return err
 		}
 		r.facts.Update(r.session)

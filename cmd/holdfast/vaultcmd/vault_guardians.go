@@ -69,7 +69,7 @@ func successors(ctx context.Context, a *cli.App, pairs []string) (all []guardian
 	if len(old) == 0 {
 		return nil, nil
 	}
-	if err := guardians.CanReplace(m, s.Charter(), old...); err != nil {
+	if err := guardians.CanReplace(m, s.Replica.Charter(), old...); err != nil {
 		return nil, explainGuardians(err)
 	}
 	for i, ref := range refs {
@@ -128,7 +128,7 @@ func changeGuardians(ctx context.Context, a *cli.App, s *vault.Session, words se
 		return err
 	}
 	k, unknown := s.Requests.Case(ctx, r.Request.Hex())
-	n := k.Next(s.Charter())
+	n := k.Next(s.Replica.Charter())
 	if unknown != nil || n.Step != requests.StepApprovals {
 		return err
 	}
@@ -163,9 +163,9 @@ func explainGuardians(err error) error {
 
 // sayAfterAppointment names the change that has waited for the first guardians, while the owner has the kit at hand.
 func sayAfterAppointment(ctx context.Context, a *cli.App, s *vault.Session) {
-	for _, n := range health.NoticesOf(s.Ends(ctx)) {
+	for _, n := range health.NoticesOf(s.Inspector.Ends(ctx)) {
 		if n[0].Kind == holders.EndDeparture {
-			a.Say("step 2 of 3 is done; keep the kit at hand for step 3: %s", n.Line(s.Charter()))
+			a.Say("step 2 of 3 is done; keep the kit at hand for step 3: %s", n.Line(s.Replica.Charter()))
 		}
 	}
 }

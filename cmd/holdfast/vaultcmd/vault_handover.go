@@ -32,7 +32,7 @@ func (handoverMessage) MessageType() string { return "handover" }
 func afterHandover(a *cli.App, s *vault.Session, before ledger.Charter, silent []ident.PublicKey, kit local.Kit, kitFile string) {
 	var m handoverMessage
 	var running []string
-	for _, seat := range follow.HandedOver(s.Chain(), before) {
+	for _, seat := range follow.HandedOver(s.Replica.Chain(), before) {
 		m.Seats = append(m.Seats, seat.Name)
 		if !slices.Contains(silent, seat.Node) {
 			running = append(running, seat.Name)
@@ -41,8 +41,8 @@ func afterHandover(a *cli.App, s *vault.Session, before ledger.Charter, silent [
 	if len(m.Seats) == 0 {
 		return
 	}
-	m.Addresses = lookup.KitAddrs(s.Charter(), s.Host.Known(), kit.Bootstrap)
-	_ = keptkit.NoteAddresses(s.Home, s.Vault(), m.Addresses) // otherwise status asks for them again
+	m.Addresses = lookup.KitAddrs(s.Replica.Charter(), s.Replica.Host.Known(), kit.Bootstrap)
+	_ = keptkit.NoteAddresses(s.Replica.Home, s.Replica.Vault(), m.Addresses) // otherwise status asks for them again
 	m.Renewed = prose.ListOf(renewKit(a, s, kitFile, m.Addresses))
 	if a.JSON {
 		a.Emit(m)
@@ -65,11 +65,11 @@ func afterHandover(a *cli.App, s *vault.Session, before ledger.Charter, silent [
 }
 
 func renewKit(a *cli.App, s *vault.Session, kitFile string, addresses []string) (renewed []string) {
-	files := keptkit.Find(s.Home, s.Vault()).Files
+	files := keptkit.Find(s.Replica.Home, s.Replica.Vault()).Files
 	if kitFile != "-" {
 		files = append(files, cli.Absolute(kitFile), paper.PagePath(cli.Absolute(kitFile)))
 	}
-	renewed, err := keptkit.Renew(files, s.Charter(), addresses)
+	renewed, err := keptkit.Renew(files, s.Replica.Charter(), addresses)
 	if err != nil {
 		a.Warn("a file of the kit keeps the old addresses: %v; for a new page: holdfast vault paper --phrase-file KIT --page FILE", err)
 	}
@@ -81,7 +81,7 @@ func (r *following) adviseOnGrowth(plan follow.Plan) {
 	if plan.Growth.Idle {
 		warnOfIdleHandover(r.App, plan.Growth.Others)
 	}
-	ch := r.session.Charter()
+	ch := r.session.Replica.Charter()
 	slow := slices.ContainsFunc(plan.Steps, func(s follow.Step) bool {
 		seatWaits := s.Kind == follow.HandsOver && (s.Outcome != follow.Included || plan.Waits)
 		getsNoSeat := s.Action == follow.Admit && health.IsSmall(ch)
@@ -109,14 +109,14 @@ func reviewReplacements(a *cli.App, s *vault.Session, c charters.Change) {
 			replaced = append(replaced, old)
 		}
 	}
-	if follow.ProtectsNothing(s.Chain(), replaced) {
+	if follow.ProtectsNothing(s.Replica.Chain(), replaced) {
 		warnOfIdleHandover(a, len(replaced))
 	}
 }
 
 // silentMembers returns the nodes that have not answered a session's last Sync.
 func silentMembers(s *vault.Session) (nodes []ident.PublicKey) {
-	for _, answer := range s.Heard() {
+	for _, answer := range s.Replica.Heard() {
 		if answer.Err != nil {
 			nodes = append(nodes, answer.Member.Node)
 		}
@@ -133,6 +133,6 @@ func (r *following) adviseOnSilentSeat(plan follow.Plan) {
 }
 
 func hasStore(s *vault.Session) bool {
-	_, err := seats.Load(s.Home.Dir)
+	_, err := seats.Load(s.Replica.Home.Dir)
 	return err == nil
 }

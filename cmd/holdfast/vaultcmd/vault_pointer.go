@@ -78,12 +78,12 @@ func signPointer(ctx context.Context, a *cli.App, phrase string, given []string)
 		return pointer.Pointer{}, err
 	}
 	defer s.Close()
-	if err := s.CheckWords(kit.Entropy); err != nil {
+	if err := s.Replica.CheckWords(kit.Entropy); err != nil {
 		return pointer.Pointer{}, err
 	}
-	nodes, err := lookup.WhoMayKnow(ctx, s.Host, s.Vault())
+	nodes, err := lookup.WhoMayKnow(ctx, s.Replica.Host, s.Replica.Vault())
 	if err != nil && len(nodes) == 0 {
 		return pointer.Pointer{}, exit.WithHint(err, exit.Network, "try again, or name nodes with --address")
 	}
-	return pointer.Sign(kit.Entropy.OwnerKey(), lookup.KitAddrs(s.Charter(), nodes, nil), s.Options.Now())
+	return pointer.Sign(kit.Entropy.OwnerKey(), lookup.KitAddrs(s.Replica.Charter(), nodes, nil), s.Replica.Options.Now())
 }

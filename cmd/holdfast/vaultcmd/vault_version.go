@@ -38,13 +38,13 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 		return err
 	}
 	k, unknown := s.Requests.Case(ctx, out.Request.Hex())
-	if unknown != nil || !k.State.Open() || k.Request.Rescues() && s.Voters().MayLose() < 0 { // that failure lists the ways on
+	if unknown != nil || !k.State.Open() || k.Request.Rescues() && s.Replica.Voters().MayLose() < 0 { // that failure lists the ways on
 		return err
 	}
-	err = cli.Waiting{Err: err, Text: fmt.Sprintf("the change is pending: request %.8s; %s", k.ID(), newstext.WaitsFor(k, s.Charter()))}
-	switch due, cools := k.CoolsUntil(s.Charter()); {
+	err = cli.Waiting{Err: err, Text: fmt.Sprintf("the change is pending: request %.8s; %s", k.ID(), newstext.WaitsFor(k, s.Replica.Charter()))}
+	switch due, cools := k.CoolsUntil(s.Replica.Charter()); {
 	case cools && k.State == ledger.StateCooling && out.Needs != ledger.NeedsCooling:
-		return exit.WithHint(err, exit.Forbidden, "run the same command again on "+typed.FormatTime(due)+"; "+newstext.Veto(k, s.Charter()))
+		return exit.WithHint(err, exit.Forbidden, "run the same command again on "+typed.FormatTime(due)+"; "+newstext.Veto(k, s.Replica.Charter()))
 	case out.Needs == ledger.NeedsCooling:
 		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again after the cooling-off, or as soon as each guardian has updated holdfast and run: "+
 			"holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", out.Charter.ID()))
@@ -52,7 +52,7 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again as soon as %d guardians have run: holdfast guardian approve %.8s --key FILE --vault %s --bootstrap ADDR",
 			out.Charter.Threshold, out.Request.Hex(), out.Charter.ID()))
 	}
-	return exit.WithHint(err, exit.Forbidden, "run the same command again when the request has passed; "+newstext.WhoMayVeto(k, s.Charter()))
+	return exit.WithHint(err, exit.Forbidden, "run the same command again when the request has passed; "+newstext.WhoMayVeto(k, s.Replica.Charter()))
 }
 
 // versionSettings says in one line which version a charter has, and what it sets.

@@ -37,7 +37,7 @@ func (v *voiding) ReviewVoiding(ctx context.Context, open []requests.Case) (aske
 		if len(k.Request.Targets) == 0 {
 			subject = newstext.Subject(k)
 		}
-		if wanted := newstext.Wanted(k, v.session.Charter()); len(wanted) > 0 {
+		if wanted := newstext.Wanted(k, v.session.Replica.Charter()); len(wanted) > 0 {
 			subject += ": " + prose.Cut(strings.Join(wanted, ", "), 160)
 		}
 		v.app.Warn("this voids request %.8s (%s); its approvals and waiting time are lost; to ask again, %s", k.ID(), subject, charters.AskAgain(k))

@@ -55,7 +55,7 @@ func listLosses(ctx context.Context, a *cli.App) error {
 	}
 	defer s.Close()
 	all, book, err := waiting(ctx, s)
-	file, _ := s.Home.TrusteeFiles(s.Name())
+	file, _ := s.Replica.Home.TrusteeFiles(s.Replica.Name())
 	own, noOwn := lossalarm.ReadTrusteeBook(file)
 	all, book.Always, err = append(all, own.Each()...), append(book.Always, own.Always...), errors.Join(err, noOwn)
 	for _, c := range all {

@@ -204,7 +204,7 @@ func adopt(a *cli.App, s *vault.Session, foreign []history.Link) error {
 		ids[i] = l.CID
 	}
 	if len(ids) > 0 {
-		if err := s.CountAsSigned(ids...); err != nil {
+		if err := s.Replica.CountAsSigned(ids...); err != nil {
 			return fmt.Errorf("accept the snapshots: %w", err)
 		}
 	}

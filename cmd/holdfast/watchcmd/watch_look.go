@@ -45,7 +45,7 @@ func (w *watcher) lookAsDevice(ctx context.Context, h local.Home, name string) (
 	}
 	defer s.Close()
 	w.HintsForDevice(s)
-	standing, err := s.Sync(ctx)
+	standing, err := s.Replica.Sync(ctx)
 	if err != nil {
 		return w.unreached(ctx, err), err
 	}

@@ -132,7 +132,7 @@ func (b *builder) writing(f func(*vault.Session)) {
 	s := must(vault.Open(b.t.Context(), b.home(owner), vaultName, o))
 	defer func() { check(s.Close()) }()
 	must(s.Begin(b.t.Context()))
-	must(segments.Needed(b.t.Context(), s.Replica, s.Device(), s.History.Height(s.Device()))) // for numbered
+	must(segments.Needed(b.t.Context(), s.Replica, s.Replica.Device(), s.Replica.History.Height(s.Replica.Device()))) // for numbered
 	f(s)
 }
 

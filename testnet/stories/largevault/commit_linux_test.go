@@ -42,7 +42,7 @@ type section struct {
 func newCommit(s *vault.Session, seats []seat, to shelf) *commit {
 	c := &commit{
 		session: s, seats: seats, shelf: to, held: make([][]ledger.ReceiptShard, len(seats)),
-		coder: must(erasure.NewCoder(s.Charter().Coded())), recipient: must(seal.ParseRecipient(s.Charter().Recipient)),
+		coder: must(erasure.NewCoder(s.Replica.Charter().Coded())), recipient: must(seal.ParseRecipient(s.Replica.Charter().Recipient)),
 	}
 	rand.Read(c.body.Nonce[:])
 	c.trees = c.newSection()
@@ -57,7 +57,7 @@ func (c *commit) newSection() *section {
 
 func (c *commit) add(to *section, kind seal.Kind, plain []byte) seal.ChunkID {
 	c.stats.Added += int64(len(plain))
-	row := seal.Row{ID: c.session.Profile.Keys.ID(kind, plain), Plain: uint32(len(plain)), Kind: kind}
+	row := seal.Row{ID: c.session.Replica.Profile.Keys.ID(kind, plain), Plain: uint32(len(plain)), Kind: kind}
 	stored := plain
 	if kind == seal.KindTree {
 		stored, row.Coding = seal.Compress(nil, plain)
@@ -109,8 +109,8 @@ func (c *commit) place(ctx context.Context, sealed []byte) ident.CID {
 	segment := ledger.NewSegment{Descriptor: d.Encode()}
 	id := ident.SumDagCBOR(segment.Descriptor)
 	for i, row := range rows {
-		s := shard{seat: &c.seats[i], device: c.session.Device(), nonce: c.body.Nonce, size: int64(len(row))}
-		s.Vault, s.Segment, s.Index = c.session.Vault(), id, i
+		s := shard{seat: &c.seats[i], device: c.session.Replica.Device(), nonce: c.body.Nonce, size: int64(len(row))}
+		s.Vault, s.Segment, s.Index = c.session.Replica.Vault(), id, i
 		c.shelf.put(ctx, s, segment.Descriptor, row)
 		c.held[i] = append(c.held[i], ledger.ReceiptShard{Segment: id, Index: int64(i), Shard: d.Shards[i]})
 		segment.Placement = append(segment.Placement, byte(i))
@@ -138,39 +138,39 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot, earlier led
 	if earlier.Count > 0 {
 		needed = needed.Union(ledger.Spans{earlier})
 	}
-	c.body.Refs = must(ledger.Set{Lane: s.Device()}.With(s.Device(), ident.CID{}, needed).Full().Encode())
+	c.body.Refs = must(ledger.Set{Lane: s.Replica.Device()}.With(s.Replica.Device(), ident.CID{}, needed).Full().Encode())
 	c.body.Sealed, c.body.Partial = c.seal(snap), snap.Partial
 	c.placeMetadata(ctx)
 	c.signReceipts()
-	entry := ledger.Entry{Kind: ledger.KindSnapshot, Source: snapshot.SourceID(s.Profile.Keys, vaultName, []string{"/" + largeRoot})}
-	made := must(s.Append(ctx, s.Profile.Device, entry, must(c.body.Encode()))).Link
-	s.History.Introduce(made.CID, must(s.History.SegmentsOf(made, c.body, own.First)))
+	entry := ledger.Entry{Kind: ledger.KindSnapshot, Source: snapshot.SourceID(s.Replica.Profile.Keys, vaultName, []string{"/" + largeRoot})}
+	made := must(s.Replica.Append(ctx, s.Replica.Profile.Device, entry, must(c.body.Encode()))).Link
+	s.Replica.History.Introduce(made.CID, must(s.Replica.History.SegmentsOf(made, c.body, own.First)))
 	return own.Count
 }
 
 func (c *commit) seal(snap snapshot.Snapshot) []byte {
 	s := c.session
-	head, _ := s.History.Head(s.Device())
-	snap.Vault, snap.Lane, snap.Parent, snap.Refs = s.Vault(), s.Device(), head.CID, c.body.RefsCID()
+	head, _ := s.Replica.History.Head(s.Replica.Device())
+	snap.Vault, snap.Lane, snap.Parent, snap.Refs = s.Replica.Vault(), s.Replica.Device(), head.CID, c.body.RefsCID()
 	snap.Host, snap.Paths, snap.Program = vaultName, [][]byte{[]byte("/" + largeRoot)}, "benchmark"
-	snap.Time = snapshot.TimeOf(s.Options.Now())
+	snap.Time = snapshot.TimeOf(s.Replica.Options.Now())
 	snap.End, snap.Stats.Added, snap.Stats.Stored = snap.Time, c.stats.Added, c.stats.Stored
-	return must(seal.SealBytes(must(wire.Encode(must(snapshot.SignSnapshot(s.Profile.Device, snap)))), c.recipient))
+	return must(seal.SealBytes(must(wire.Encode(must(snapshot.SignSnapshot(s.Replica.Profile.Device, snap)))), c.recipient))
 }
 
 func (c *commit) placeMetadata(ctx context.Context) {
 	c.list(c.trees)
 	trees, sealed := c.trees.sealed.Bytes(), c.body.Sealed
-	index := must(seal.SealBytes(must(c.index.Encode()), c.recipient, c.session.Profile.Index.Recipient()))
+	index := must(seal.SealBytes(must(c.index.Encode()), c.recipient, c.session.Replica.Profile.Index.Recipient()))
 	c.place(ctx, seal.AppendTrailer(append(append(trees, index...), sealed...), int64(len(trees)), int64(len(index)), int64(len(sealed))))
 }
 
 func (c *commit) signReceipts() {
-	s, now := c.session, c.session.Options.Now()
+	s, now := c.session, c.session.Replica.Options.Now()
 	for i, seat := range c.seats {
 		c.body.Holders = append(c.body.Holders, seat.keys.Signed)
 		c.body.Receipts = append(c.body.Receipts, must(ledger.SignReceipt(seat.keys.Vote, ledger.Receipt{
-			Vault: s.Vault(), Charter: s.Charter().CID(), Device: s.Device(), Node: seat.keys.Cert.Node, Nonce: c.body.Nonce,
+			Vault: s.Replica.Vault(), Charter: s.Replica.Charter().CID(), Device: s.Replica.Device(), Node: seat.keys.Cert.Node, Nonce: c.body.Nonce,
 			Shards: c.held[i], Time: ledger.Millis(now), Until: ledger.Millis(now.Add(8 * day)),
 		})))
 	}

@@ -55,7 +55,7 @@ type shelf interface {
 type nodeShelf struct{ session *vault.Session }
 
 func (n nodeShelf) put(ctx context.Context, s shard, descriptor, row []byte) {
-	check(n.session.Holder(s.seat.keys.Cert.Node).Put(ctx, s.nonce, s.Index, descriptor, row))
+	check(n.session.Replica.Holder(s.seat.keys.Cert.Node).Put(ctx, s.nonce, s.Index, descriptor, row))
 }
 
 // directShelf writes shard files into the volumes, and flushes none. A node enters them in its index when it starts.

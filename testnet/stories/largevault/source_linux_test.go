@@ -35,12 +35,12 @@ type source struct {
 }
 
 func newSource(at site, s *vault.Session) *source {
-	return &source{seats: seatsOf(at, s.Charter()), archive: ledger.Span{First: numbered(s)}}
+	return &source{seats: seatsOf(at, s.Replica.Charter()), archive: ledger.Span{First: numbered(s)}}
 }
 
 // numbered returns how many segments the machine's lane has.
 func numbered(s *vault.Session) int64 {
-	return s.History.Segments(s.Device(), s.History.Height(s.Device()))
+	return s.Replica.History.Segments(s.Replica.Device(), s.Replica.History.Height(s.Replica.Device()))
 }
 
 func numberName(n int) string { return fmt.Sprintf("%04d", n) }
@@ -77,7 +77,7 @@ func (src *source) changeWork(ctx context.Context, s *vault.Session) {
 	c := newCommit(s, src.seats, nodeShelf{s})
 	work := c.folder(ctx, "work", src.newFiles(ctx, c, workFiles))
 	c.finish(ctx, snapshot.Snapshot{Root: rootOf(ctx, c, append(slices.Clip(src.groups), work)), Stats: withFolder(src.stats, workFiles)}, src.archive)
-	made, _ := s.History.Head(s.Device())
+	made, _ := s.Replica.History.Head(s.Replica.Device())
 	src.newest = made.CID
 	if lack := must(longpast.NewSurvey(s.Catalog).Due(ctx, longpast.SourceOf(made))); lack != nil {
 		must(s.Hold(ctx, []vault.Hold{{Snapshot: lack.Before.CID, Until: lack.Until}, {Snapshot: lack.State.CID, Until: lack.Until}}))
@@ -95,7 +95,7 @@ func rootOf(ctx context.Context, c *commit, groups []snapshot.Node) seal.ChunkID
 
 func (src *source) newFiles(ctx context.Context, c *commit, count int) (nodes []snapshot.Node) {
 	for i := range count {
-		n := nodeOf(numberName(i), snapshot.File, c.session.Options.Now())
+		n := nodeOf(numberName(i), snapshot.File, c.session.Replica.Options.Now())
 		n.Inode = int64(src.files + 1)
 		for chunk := range chunksPerFile {
 			plain := chunkOf(src.files, chunk)
@@ -109,7 +109,7 @@ func (src *source) newFiles(ctx context.Context, c *commit, count int) (nodes []
 }
 
 func (c *commit) folder(ctx context.Context, name string, nodes []snapshot.Node) snapshot.Node {
-	n := nodeOf(name, snapshot.Dir, c.session.Options.Now())
+	n := nodeOf(name, snapshot.Dir, c.session.Replica.Options.Now())
 	n.Tree = must(snapshot.StoreDirectory(ctx, c, nodes))
 	return n
 }

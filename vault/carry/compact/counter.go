@@ -84,7 +84,7 @@ func (c *counter) slotOf(id seal.ChunkID) (slot *uint64, mark uint64) {
 
 // count takes only the newest copy of each chunk, so what an interrupted run has sent is not planned again.
 func (c *counter) count(kind seal.Kind, ids []seal.ChunkID) error {
-	return c.s.Index.EachPlaces(kind, ids, func(id seal.ChunkID, places []index.Place) error {
+	return c.s.Replica.Index.EachPlaces(kind, ids, func(id seal.ChunkID, places []index.Place) error {
 		seg, at, err := c.newest(kind, id, places)
 		if err != nil {
 			return err
@@ -111,7 +111,7 @@ func (c *counter) newest(kind seal.Kind, id seal.ChunkID, places []index.Place) 
 		}
 	}
 	if newest == nil { // a borrowed chunk counts for the metadata segment that lists it: it is sent again if that goes
-		at, _ = c.s.Index.Own(kind, id, c.lane)
+		at, _ = c.s.Replica.Index.Own(kind, id, c.lane)
 		newest = c.metas[at.Entry]
 	}
 	if newest == nil {

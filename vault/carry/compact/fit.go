@@ -29,7 +29,7 @@ func (p *Plan) fitRoom(ctx context.Context, s *vault.Session, steps []*Step) {
 	if p.Segments == 0 {
 		return
 	}
-	room, known := s.RoomForFreeing(ctx)
+	room, known := s.Inspector.RoomForFreeing(ctx)
 	if !known {
 		return
 	}

@@ -48,18 +48,18 @@ type Other struct {
 // the part maxUnused of it is unused, which counts as at least LeastUnused. Where the nodes keep room for
 // others, the plan has only the segments that fit.
 func New(ctx context.Context, s *vault.Session, maxUnused float64) (*Plan, error) {
-	if err := s.CheckRead(); err != nil {
+	if err := s.Replica.CheckRead(); err != nil {
 		return nil, err
 	}
 	p := &Plan{own: &usage{}, failed: map[ident.CID]error{}, verified: map[[2]ident.CID]bool{}, needed: map[ident.CID]bool{}}
-	s.FindForeign()
+	s.Replica.FindForeign()
 	steps, err := listSteps(ctx, s, nil)
 	if err != nil {
 		return nil, err
 	}
-	for _, lane := range s.DeviceLanes() {
+	for _, lane := range s.Replica.DeviceLanes() {
 		if err := p.addLane(ctx, s, lane, steps, max(maxUnused, LeastUnused)); err != nil {
-			return nil, fmt.Errorf("measure the segments of device %s: %w", s.History.DeviceRef(lane), err)
+			return nil, fmt.Errorf("measure the segments of device %s: %w", s.Replica.History.DeviceRef(lane), err)
 		}
 	}
 	for _, st := range with(steps, carry.Unknown) {
@@ -79,7 +79,7 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 	if err := u.measure(ctx, s, steps); err != nil {
 		return err
 	}
-	if lane == s.Device() {
+	if lane == s.Replica.Device() {
 		p.own = u
 		stuck := p.holdUnreusable(s, steps)
 		p.chosen, p.blocked = u.choose(steps, maxUnused, backuprun.Retired(s))
@@ -90,7 +90,7 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 	}
 	chosen, _ := u.choose(steps, maxUnused, nil)
 	if g := u.gain(steps, chosen); g.Segments > 0 {
-		p.Others = append(p.Others, Other{g, s.History.DeviceRef(lane), s.History.Revoked[lane]})
+		p.Others = append(p.Others, Other{g, s.Replica.History.DeviceRef(lane), s.Replica.History.Revoked[lane]})
 	}
 	return nil
 }
@@ -99,9 +99,9 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 // So this machine also signs nothing that another one has made with its key.
 func (p *Plan) holdUnreusable(s *vault.Session, steps []*Step) ledger.Spans {
 	reusable := backuprun.ReusableEntries(s)
-	stuck := p.own.numbers(func(seg *segment) bool { return !reusable[seg.Entry] || s.IsForeign(seg.Entry) })
+	stuck := p.own.numbers(func(seg *segment) bool { return !reusable[seg.Entry] || s.Replica.IsForeign(seg.Entry) })
 	for _, st := range with(steps, movable) {
-		if p.own.keepsAny(st, stuck) || s.IsForeign(st.Snapshot.Link.CID) {
+		if p.own.keepsAny(st, stuck) || s.Replica.IsForeign(st.Snapshot.Link.CID) {
 			st.hold(errNoReuse)
 		}
 	}

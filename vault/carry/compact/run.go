@@ -45,8 +45,8 @@ func (p *Plan) Run(ctx context.Context, s *vault.Session, b backuprun.Backup) (o
 
 // handOver gives the verified replacements their originals' holds, and returns the IDs of the snapshots that may go.
 func (p *Plan) handOver(ctx context.Context, s *vault.Session) (old []string, err error) {
-	s.Flush()
-	if _, err := s.Sync(ctx); err != nil { // for the holds that came during the run
+	s.Replica.Flush()
+	if _, err := s.Replica.Sync(ctx); err != nil { // for the holds that came during the run
 		return nil, err
 	}
 	if err := p.renew(ctx, s); err != nil { // a replacement may have been deleted meanwhile
@@ -70,9 +70,9 @@ func (p *Plan) handOver(ctx context.Context, s *vault.Session) (old []string, er
 
 // renew takes in the snapshots, requests and vetoes that came since the plan was made.
 func (p *Plan) renew(ctx context.Context, s *vault.Session) error {
-	s.Flush()
-	s.SyncReleases(ctx)
-	s.FindForeign()
+	s.Replica.Flush()
+	s.Replica.SyncReleases(ctx)
+	s.Replica.FindForeign()
 	steps, err := listSteps(ctx, s, p.failed)
 	if err != nil {
 		return err
@@ -97,8 +97,8 @@ func (p *Plan) note(ctx context.Context, st *Step, err error) error {
 // replace skips a snapshot whose deletion was requested meanwhile: a replacement would undo that.
 func (p *Plan) replace(ctx context.Context, s *vault.Session, b backuprun.Backup, snap catalog.Snapshot, barred map[ident.CID]bool) error {
 	asked, _, err := carry.Deletions(ctx, s)
-	s.SyncReleases(ctx)
-	if err != nil || asked[snap.Link.CID].Defined() || s.Releases.IsForgotten(snap.Link.CID) {
+	s.Replica.SyncReleases(ctx)
+	if err != nil || asked[snap.Link.CID].Defined() || s.Replica.Releases.IsForgotten(snap.Link.CID) {
 		return err
 	}
 	v, err := s.Catalog.Read(ctx, snap, b.Count)

@@ -60,7 +60,7 @@ func listSteps(ctx context.Context, s *vault.Session, failed map[ident.CID]error
 		}
 		steps = append(steps, st)
 	}
-	classify(steps, vetoed, s.IsForeign)
+	classify(steps, vetoed, s.Replica.IsForeign)
 	held := carry.StrictHolds(s)
 	for _, st := range steps {
 		if why := held[st.Snapshot.Link.CID]; why != nil && st.Action != carry.Unknown {

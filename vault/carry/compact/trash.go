@@ -22,12 +22,12 @@ type Pending struct {
 // Pending also counts the releases that the session has seen since the plan was made.
 func (p *Plan) Pending(ctx context.Context, s *vault.Session) (out Pending, err error) {
 	u := p.own
-	listed := slices.DeleteFunc(slices.Clone(p.all), func(st *Step) bool { return s.Releases.IsForgotten(st.Snapshot.Link.CID) })
+	listed := slices.DeleteFunc(slices.Clone(p.all), func(st *Step) bool { return s.Replica.Releases.IsForgotten(st.Snapshot.Link.CID) })
 	kept, staying := u.keptBy(listed), u.keptBy(with(listed, movable, Repack, carry.Holds, carry.Unknown)).Minus(p.chosen)
-	going := u.numbers(func(seg *segment) bool { return !s.Releases.Segments[seg.CID] && !staying.Contains(seg.Number) })
+	going := u.numbers(func(seg *segment) bool { return !s.Replica.Releases.Segments[seg.CID] && !staying.Contains(seg.Number) })
 	for _, seg := range u.segments {
 		// An entry that is in no list, such as a change of tags, keeps its own segments.
-		if going.Contains(seg.Number) && !kept.Contains(seg.Number) && s.Releases.IsForgotten(seg.Entry) {
+		if going.Contains(seg.Number) && !kept.Contains(seg.Number) && s.Replica.Releases.IsForgotten(seg.Entry) {
 			out.Bytes += seg.held
 		}
 	}
@@ -35,7 +35,7 @@ func (p *Plan) Pending(ctx context.Context, s *vault.Session) (out Pending, err 
 	for _, t := range s.Requests.Trash().List(ctx) {
 		until[t.Entry] = t.Until
 	}
-	for _, l := range s.History.Lanes[u.lane] {
+	for _, l := range s.Replica.History.Lanes[u.lane] {
 		if !until[l.CID].After(out.Until) {
 			continue
 		}

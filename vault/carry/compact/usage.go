@@ -43,15 +43,15 @@ type usage struct {
 }
 
 func listSegments(ctx context.Context, s *vault.Session, lane ident.PublicKey) (*usage, error) {
-	s.Flush()
-	links, err := segments.Held(ctx, s.Replica, lane, s.History.Height(lane))
+	s.Replica.Flush()
+	links, err := segments.Held(ctx, s.Replica, lane, s.Replica.History.Height(lane))
 	if err != nil {
 		return nil, err
 	}
 	links = slices.DeleteFunc(links, history.Link.IsBucketCommit) // a gateway compacts its logs itself
-	u := &usage{lane: lane, code: s.Charter().Coded(), byID: map[ident.CID]*segment{}, metas: map[ident.CID]*segment{}}
+	u := &usage{lane: lane, code: s.Replica.Charter().Coded(), byID: map[ident.CID]*segment{}, metas: map[ident.CID]*segment{}}
 	for _, l := range links {
-		u.addEntry(l.CID, s.History.Introduced.Entries[l.CID], s.Releases.Segments)
+		u.addEntry(l.CID, s.Replica.History.Introduced.Entries[l.CID], s.Replica.Releases.Segments)
 	}
 	return u, loadIndex(ctx, s, links)
 }
@@ -79,7 +79,7 @@ func loadIndex(ctx context.Context, s *vault.Session, links []history.Link) erro
 	reader := s.Content.Reader(nil)
 	defer reader.Close()
 	links = slices.DeleteFunc(links, func(l history.Link) bool {
-		done, _ := s.Index.Done(l.CID) // LoadParts meets the same fault
+		done, _ := s.Replica.Index.Done(l.CID) // LoadParts meets the same fault
 		return done
 	})
 	step := steps.Begin(ctx, "index", "record", int64(len(links)))

@@ -83,7 +83,7 @@ func TestImportCountsOnlyWhatItCanVouchFor(t *testing.T) {
 	expect("only copied", all[3], false, restic.Imported)
 
 	id = expect("new", all[2], false, restic.Imported)
-	must(os.Truncate(filepath.Join(m.Home.VaultDir(to.Profile.Name), "signed"), 0))
+	must(os.Truncate(filepath.Join(m.Home.VaultDir(to.Replica.Profile.Name), "signed"), 0))
 	clienttest.CarryNamed(t, to, id, snapshot.Rewritten, "secret")
 	expect("signed elsewhere, and rewritten here", all[2], true, restic.Imported)
 

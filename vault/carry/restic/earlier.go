@@ -15,7 +15,7 @@ import (
 // origin, and so keep the real snapshot out. One whose deletion is requested counts as deleted.
 func (m *Import) findEarlier(ctx context.Context) error {
 	m.present, m.rewritten = map[string]catalog.Snapshot{}, map[string]catalog.Snapshot{}
-	if err := m.To.CheckRead(); err != nil {
+	if err := m.To.Replica.CheckRead(); err != nil {
 		return err
 	}
 	all, err := m.To.Catalog.Snapshots(ctx, catalog.Filter{Brief: true})
@@ -27,7 +27,7 @@ func (m *Import) findEarlier(ctx context.Context) error {
 		if !m.DryRun {
 			return err
 		}
-		m.To.Warn("imports whose deletion is requested may be listed as present: %v", err)
+		m.To.Replica.Warn("imports whose deletion is requested may be listed as present: %v", err)
 	}
 	vouched := carry.Vouched(ctx, m.To, false)
 	for _, s := range all {
@@ -48,7 +48,7 @@ func (m *Import) findEarlier(ctx context.Context) error {
 // versionsOf returns those among some imports that come from the same backup as s. After several changes
 // Original may name another version; byTime then goes by source and time.
 func (m *Import) versionsOf(s Snapshot, among map[string]catalog.Snapshot, byTime bool) (found []catalog.Snapshot) {
-	source := snapshot.SourceID(m.To.Profile.Keys, s.Hostname, s.Paths)
+	source := snapshot.SourceID(m.To.Replica.Profile.Keys, s.Hostname, s.Paths)
 	for origin, p := range among {
 		if origin == s.origin() || origin == s.Original || byTime && p.Link.Entry.Source == source && p.When().Equal(s.Time) {
 			found = append(found, p)
@@ -67,10 +67,10 @@ func (m *Import) judgeEarlier(ctx context.Context, s Snapshot, made catalog.Snap
 	case rewritten && m.Named:
 		s.Err = fmt.Errorf("the vault keeps only its rewritten version %.8s, which lacks files; to import them, forget that one and name %s again", made.ID(), s.ID.Short())
 	case lost:
-		m.To.Warn("restic's snapshot %s has to be imported again: data of its import %.8s is out of reach; if it stays so, forget that one afterwards", s.ID.Short(), made.ID())
+		m.To.Replica.Warn("restic's snapshot %s has to be imported again: data of its import %.8s is out of reach; if it stays so, forget that one afterwards", s.ID.Short(), made.ID())
 	default:
 		if rewritten {
-			m.To.Warn("restic's snapshot %s is present as %.8s, without the files that holdfast rewrite took out", s.ID.Short(), made.ID())
+			m.To.Replica.Warn("restic's snapshot %s is present as %.8s, without the files that holdfast rewrite took out", s.ID.Short(), made.ID())
 		}
 		return Outcome{Snapshot: s, ID: made.ID(), Thin: thin}, err
 	}

@@ -43,7 +43,7 @@ func TestResticSnapshotFromTheFutureIsImportedOnlyByName(t *testing.T) {
 		{3, 48 * time.Hour, false, restic.Present, nil},
 	} {
 		s, run := all[c.snapshot], restic.Import{From: repo, To: m.ReadyToCarry(), Named: c.named}
-		s.Time = run.To.Options.Now().Add(c.ahead)
+		s.Time = run.To.Replica.Options.Now().Add(c.ahead)
 		var got restic.Outcome
 		err := run.Run(ctx, []restic.Snapshot{s}, func(o restic.Outcome) { got = o })
 		run.To.Close()

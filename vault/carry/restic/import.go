@@ -76,7 +76,7 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 				return fmt.Errorf("compare snapshot %s with earlier imports: %w", s.ID.Short(), err)
 			}
 			if ok {
-				m.To.Warn("restic's snapshot %s is left out, with any new tags: restic has repaired or rewritten it, and its earlier import %.8s has more data; name its ID to import it too", s.ID.Short(), made.ID())
+				m.To.Replica.Warn("restic's snapshot %s is left out, with any new tags: restic has repaired or rewritten it, and its earlier import %.8s has more data; name its ID to import it too", s.ID.Short(), made.ID())
 			}
 		}
 		if ok {
@@ -117,7 +117,7 @@ func (m *Import) loadIndex(ctx context.Context) error {
 	if m.From.index != nil {
 		return nil
 	}
-	return m.From.loadIndex(ctx, func(err error) { m.To.Warn("restic's %v", err) })
+	return m.From.loadIndex(ctx, func(err error) { m.To.Replica.Warn("restic's %v", err) })
 }
 
 func (m *Import) commit(ctx context.Context, c *converter, s Snapshot) (o Outcome, err error) {
@@ -131,7 +131,7 @@ func (m *Import) commit(ctx context.Context, c *converter, s Snapshot) (o Outcom
 	}
 	b := m.Backup
 	b.Carry = &backuprun.Carry{
-		Info: s.describe(), List: snapshot.SourceID(m.To.Profile.Keys, s.Hostname, s.Paths), Barred: m.short.Lost,
+		Info: s.describe(), List: snapshot.SourceID(m.To.Replica.Profile.Keys, s.Hostname, s.Paths), Barred: m.short.Lost,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 			root, err := c.convert(ctx, s, to)
 			if err != nil {
