@@ -59,6 +59,7 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 	} {
 		eachText(t, "cmd/holdfast/"+everyday+"/*.go", []string{"WithHint", "Usagef"}, check)
 	}
+	eachText(t, "app/setup/*.go", []string{"refuse"}, check)
 }
 
 // technicalErrors are parts of the errors that only a node's commands, a change of the rules or an export end with.
@@ -101,6 +102,9 @@ func inCall(stack []ast.Node, names ...string) bool {
 		call, ok := n.(*ast.CallExpr)
 		if !ok {
 			return false
+		}
+		if f, isLocal := call.Fun.(*ast.Ident); isLocal {
+			return slices.Contains(names, f.Name)
 		}
 		f, ok := call.Fun.(*ast.SelectorExpr)
 		return ok && slices.Contains(names, f.Sel.Name)

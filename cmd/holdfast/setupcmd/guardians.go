@@ -8,13 +8,16 @@ import (
 	"strings"
 
 	"holdfast/app/invite"
+	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/vault/guardian"
 )
 
-func (s *session) machine() invite.Machine { return invite.Machine{Home: s.home, Options: s.Options()} }
+func (s *session) machine() invite.Machine {
+	return invite.Machine{Home: s.plan.Home, Options: s.Options()}
+}
 
 // askGuardians is the guardian question. It returns none for a vault without guardians.
 func (s *session) askGuardians(ctx context.Context) ([]guardian.Public, error) {
@@ -82,7 +85,7 @@ func (s *session) askAboutEach(ctx context.Context, earlier []string) (names []s
 
 // inviteOne returns the name as the invitation has it.
 func (s *session) inviteOne(ctx context.Context, name string) (string, error) {
-	i, err := guarding.Invite(ctx, s.App, s.machine(), invite.Terms{Name: name, Vault: s.name, Bootstrap: s.offer.Bootstrap})
+	i, err := guarding.Invite(ctx, s.App, s.machine(), invite.Terms{Name: name, Vault: s.plan.Name, Bootstrap: s.plan.Offer.Bootstrap})
 	if err == nil && i.State == invite.Waiting {
 		s.say("Send this line to %s, who gives it to holdfast guardian accept CODE:", i.Name)
 		s.line("\n%s\n", i.Line)
@@ -149,20 +152,20 @@ func (s *session) verifyInvited(ctx context.Context, names []string) (verified, 
 
 // warnOfInvited names the invited that a run without questions leaves out.
 func (s *session) warnOfInvited() {
-	if names := s.machine().Invited(); len(names) > 0 && len(s.people) == 0 && !s.noGuardians && !s.puts("guardians") {
+	if names := s.machine().Invited(); len(names) > 0 && len(s.plan.People) == 0 && !s.plan.NoGuardians && !s.puts(setup.AskGuardians) {
 		s.Warn("%s were invited, but the vault gets no guardians unless --guardian names each", strings.Join(names, ", "))
 	}
 }
 
 // tellGuardians lets the machines of invited guardians find the vault, also after a run that was cut off.
-func (s *session) tellGuardians(ctx context.Context) {
-	people := s.people
-	if s.start != startNew {
-		p, _ := s.home.Load(s.name) // the next step reports a damaged profile
+func (s *installer) tellGuardians(ctx context.Context) {
+	people := s.plan.People
+	if s.plan.Start != setup.StartNew {
+		p, _ := s.plan.Home.Load(s.plan.Name) // the next step reports a damaged profile
 		first, _ := p.FirstCharter()
 		people = guarding.Serving(first)
 	}
-	if untold := guarding.Appointed(ctx, s.App, s.name, people); len(untold) < len(people) && s.start != startExisting {
+	if untold := guarding.Appointed(ctx, s.App, s.plan.Name, people); len(untold) < len(people) && s.plan.Start != setup.StartExisting {
 		s.todo("tell_guardians", "Ask each invited guardian to run holdfast guardian requests once. It finds the vault; their cards are only a fallback.")
 	}
 }

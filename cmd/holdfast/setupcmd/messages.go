@@ -3,6 +3,7 @@ package setupcmd
 import (
 	"time"
 
+	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/prose"
@@ -11,19 +12,19 @@ import (
 
 // planMessage is printed by setup before it makes anything, also with --dry-run. It has all that the questions show.
 type planMessage struct {
-	DryRun    bool       `json:"dry_run"`
-	Start     start      `json:"start"` // new, unfinished, kit (by --phrase-file) or existing
-	Name      string     `json:"name"`  // of the vault
-	Paths     []string   `json:"paths"`
-	Exclude   []string   `json:"exclude"` // holdfast's own folders and keys in the paths
-	Config    string     `json:"config"`
-	Jobs      []string   `json:"jobs"`               // that back up some of the paths already
-	NewJob    string     `json:"new_job,omitempty"`  // for the other paths
-	Schedule  string     `json:"schedule,omitempty"` // of the new job
-	Scheduler string     `json:"scheduler,omitempty"`
-	Notifies  bool       `json:"notifies"`  // the file or the flags name a route
-	Questions []question `json:"questions"` // that no flag has answered; --yes takes their defaults
-	NewVault  *vaultJSON `json:"new_vault,omitempty"`
+	DryRun    bool        `json:"dry_run"`
+	Start     setup.Start `json:"start"` // new, unfinished, kit (by --phrase-file) or existing
+	Name      string      `json:"name"`  // of the vault
+	Paths     []string    `json:"paths"`
+	Exclude   []string    `json:"exclude"` // holdfast's own folders and keys in the paths
+	Config    string      `json:"config"`
+	Jobs      []string    `json:"jobs"`               // that back up some of the paths already
+	NewJob    string      `json:"new_job,omitempty"`  // for the other paths
+	Schedule  string      `json:"schedule,omitempty"` // of the new job
+	Scheduler string      `json:"scheduler,omitempty"`
+	Notifies  bool        `json:"notifies"`  // the file or the flags name a route
+	Questions []question  `json:"questions"` // that no flag has answered; --yes takes their defaults
+	NewVault  *vaultJSON  `json:"new_vault,omitempty"`
 
 	Store   []storeFolderJSON `json:"store,omitempty"`   // the folders of this machine's own store; new_vault then has no operators
 	Promise string            `json:"promise,omitempty"` // what a new store survives, in words
@@ -117,42 +118,42 @@ type todoJSON struct {
 	Items   []string `json:"items"` // files, or a command
 }
 
-func (s *session) planMessage() planMessage {
+func (s *installer) planMessage() planMessage {
 	m := planMessage{
-		DryRun: s.timers.Dry, Start: s.start, Name: s.name, Paths: s.sources.Paths, Exclude: prose.ListOf(s.sources.Exclude),
-		Config: s.draft.File, Jobs: prose.ListOf(s.jobNames), Scheduler: string(s.timers.Scheduler),
-		Notifies: s.tell.HasRoute() || s.draft.Notify.Config().HasRoute() || s.jobsNotify(), Questions: s.openQuestions(),
+		DryRun: s.timers.Dry, Start: s.plan.Start, Name: s.plan.Name, Paths: s.plan.Sources.Paths, Exclude: prose.ListOf(s.plan.Sources.Exclude),
+		Config: s.plan.Draft.File, Jobs: prose.ListOf(s.plan.JobNames), Scheduler: string(s.timers.Scheduler),
+		Notifies: s.plan.Tell.HasRoute() || s.plan.Draft.Notify.Config().HasRoute() || s.plan.JobsNotify(), Questions: s.openQuestions(),
 	}
-	if s.needsJob() {
-		j := s.newJob()
+	if s.plan.NeedsJob() {
+		j := s.plan.NewJob()
 		m.NewJob, m.Schedule = j.Name, j.Schedule
 	}
-	for _, server := range s.servers {
+	for _, server := range s.plan.Servers {
 		m.Servers = append(m.Servers, serverJSON{server.Product, server.Dir, prose.ListOf(server.Command)})
 	}
-	for _, d := range s.old {
+	for _, d := range s.plan.Old {
 		m.OldMachines = append(m.OldMachines, machineJSON{d.Grant.Name, d.Grant.Device.String(), cli.TimeIfSet(d.Last)})
 	}
-	if s.start == startNew {
+	if s.plan.Start == setup.StartNew {
 		m.NewVault = s.vaultJSON()
 	}
-	if m.Store = s.storeJSON(); s.own.New {
-		m.Promise = thisstore.PromiseOf(s.own.Layout, nil)
+	if m.Store = s.storeJSON(); s.plan.Own.New {
+		m.Promise = thisstore.PromiseOf(s.plan.Own.Layout, nil)
 	}
 	return m
 }
 
 func (s *session) vaultJSON() *vaultJSON {
-	margins, relay := s.offer.Margins(s.chosen)
+	margins, relay := s.plan.Offer.Margins(s.plan.Chosen)
 	v := &vaultJSON{
-		Network: s.offer.Network, Closed: s.offer.Closed, Enough: s.onStore() || s.checkEnough(len(s.chosen)) == nil, Warning: s.patronText(),
+		Network: s.plan.Offer.Network, Closed: s.plan.Offer.Closed, Enough: s.plan.OnStore() || s.plan.CheckEnough() == nil, Warning: s.patronText(),
 		MayBeLost: margins.Lost, MayBeDown: margins.Down, OnlyRelay: relay.Name, Replaceable: margins.Replaceable, LongPast: s.longPast(),
-		Operators: []operatorJSON{}, Guardians: []guardianJSON{}, Threshold: s.needed(), Unguarded: s.unguardedTexts(), Kit: s.kit,
+		Operators: []operatorJSON{}, Guardians: []guardianJSON{}, Threshold: s.plan.Needed(), Unguarded: s.unguardedTexts(), Kit: s.plan.KitFile,
 	}
-	for _, op := range s.offer.Operators {
+	for _, op := range s.plan.Offer.Operators {
 		o := operatorJSON{
-			Name: op.Name, Key: op.Key.String(), Fingerprint: op.Key.Short(), Founder: s.offer.Closed && len(op.Inviters) == 0,
-			Own: op.Own, Chosen: s.isChosen(op), Obstacle: string(op.Obstacle), Why: whyNot(op.Obstacle),
+			Name: op.Name, Key: op.Key.String(), Fingerprint: op.Key.Short(), Founder: s.plan.Offer.Closed && len(op.Inviters) == 0,
+			Own: op.Own, Chosen: s.plan.IsChosen(op), Obstacle: string(op.Obstacle), Why: whyNot(op.Obstacle),
 		}
 		if len(op.Inviters) > 0 {
 			o.InvitedBy = op.Inviters[0].Label
@@ -160,9 +161,9 @@ func (s *session) vaultJSON() *vaultJSON {
 		v.Operators = append(v.Operators, o)
 	}
 	for i, t := range waitingTimes {
-		v.Times = append(v.Times, timeJSON{t.flag, s.times[i], int64(s.span(i) / time.Second), t.meaning})
+		v.Times = append(v.Times, timeJSON{t.flag, s.plan.Times[i], int64(s.plan.Span(i) / time.Second), t.meaning})
 	}
-	for _, p := range s.people {
+	for _, p := range s.plan.People {
 		v.Guardians = append(v.Guardians, guardianJSON{p.Name, p.Key.String()})
 	}
 	return v

@@ -18,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/cmd/holdfast/progress"
+	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/gateway"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
@@ -64,6 +65,7 @@ var errPlanned = errors.New("the move is planned")
 // MoveCommand returns holdfast vault move.
 func MoveCommand(a *cli.App) *cobra.Command {
 	var f flags
+	var request setup.Request
 	var own moveFlags
 	c := &cobra.Command{
 		Use: "move", Short: "move everything to a new vault with a new kit", Args: cli.Exactly(0),
@@ -84,11 +86,11 @@ func MoveCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast vault move --dry-run\n  holdfast vault move\n  holdfast vault move --yes --leave 09b722fc --leave invoices/junk/\n" +
 			"  holdfast vault move --from-offsite /media/usb-monday --phrase-file old-kit.txt --store /mnt/new",
 		RunE: func(c *cobra.Command, _ []string) error {
-			m := &mover{session: &session{App: a, flags: f, cmd: c}, moveFlags: own}
+			m := &mover{session: &session{App: a, flags: f, cmd: c, plan: setup.Plan{Request: request}}, moveFlags: own}
 			return m.explain(c.Context(), m.run(c.Context()))
 		},
 	}
-	f.defineForMove(c)
+	f.defineForMove(c, &request)
 	own.define(c)
 	a.LineFlags(c)
 	return c
@@ -98,26 +100,26 @@ func MoveCommand(a *cli.App) *cobra.Command {
 func MoveAgain(ctx context.Context, a *cli.App, yes bool) error {
 	c := cli.StandIn(ctx, "vault move")
 	m := &mover{session: &session{App: a, cmd: c}, retry: remedy.Command{"vault", "move", "--again", "--vault", a.Vault}}
-	m.defineForMove(c) // for the defaults
+	m.defineForMove(c, &m.plan.Request) // for the defaults
 	m.moveFlags.define(c)
 	m.yes, m.again = yes, true
 	return a.Advised(c, m.explain(ctx, m.run(ctx)))
 }
 
-func (f *flags) defineForMove(c *cobra.Command) {
+func (f *flags) defineForMove(c *cobra.Command, r *setup.Request) {
 	fl := c.Flags()
 	fl.BoolVar(&f.yes, "yes", false, "ask nothing: keep the old rules, and carry every strict hold and lock that --leave does not name")
 	fl.BoolVarP(&f.timers.Dry, "dry-run", "n", false, "only show what would be carried, and the new vault's operators and rules")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file of them (default: the old vault's)")
-	f.defineVault(c)
+	f.defineVault(c, r)
 	for i, t := range waitingTimes {
-		cli.TermFlag(fl, &f.times[i], t.flag, "", t.meaning+" (default: the old vault's)")
+		cli.TermFlag(fl, &r.Times[i], t.flag, "", t.meaning+" (default: the old vault's)")
 	}
 	f.pastFlags.Define(fl, "the old vault's")
 	f.defineFromOffsite(fl)
 	f.defineLeftOut(fl, "")
-	f.store.Flag(c, "with --from-offsite: make a store for the new vault in this `folder`; repeat for up to 4 disks")
-	fl.BoolVar(&f.startOver, "start-over", false, "with --from-offsite: give up this machine's store, whose disks are dead")
+	(*thisstore.Folders)(&r.Store).Flag(c, "with --from-offsite: make a store for the new vault in this `folder`; repeat for up to 4 disks")
+	fl.BoolVar(&r.StartOver, "start-over", false, "with --from-offsite: give up this machine's store, whose disks are dead")
 	jobcmd.ConfigFlag(c)
 }
 
@@ -141,7 +143,7 @@ func (m *mover) run(ctx context.Context) error {
 		return err
 	}
 	if !m.timers.Dry {
-		unlock, err := setup.Lock(ctx, m.home)
+		unlock, err := setup.Lock(ctx, m.plan.Home)
 		if errors.Is(err, local.ErrBusy) {
 			return exit.WithHint(errors.New("another move or setup is running on this machine"), exit.Busy, "wait until it has finished")
 		} else if err != nil {
@@ -160,7 +162,7 @@ func (m *mover) run(ctx context.Context) error {
 
 // proceed takes the move that was found as far as the flags allow.
 func (m *mover) proceed(ctx context.Context) (err error) {
-	m.name = m.move.Name
+	m.plan.Name = m.move.Name
 	if err := m.choose(); err != nil {
 		return err
 	}
@@ -174,7 +176,7 @@ func (m *mover) proceed(ctx context.Context) (err error) {
 	case m.move.Stage == move.Moved:
 		m.wasDone = true
 		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
-			m.name, typed.FormatTime(m.move.Switched))
+			m.plan.Name, typed.FormatTime(m.move.Switched))
 	case m.move.Stage == move.Copying && (m.timers.Dry || m.noSwitch):
 		err = m.move.Pass(ctx)
 	case m.timers.Dry:
@@ -191,8 +193,9 @@ func (m *mover) proceed(ctx context.Context) (err error) {
 
 // config checks the flags, and the files that they name. It asks no node.
 func (m *mover) config() (c move.Config, err error) {
+	m.beginPlan()
 	switch {
-	case m.noGuardians && len(m.guardians) > 0:
+	case m.plan.NoGuardians && len(m.plan.Guardians) > 0:
 		return c, exit.Usagef("--guardian and --no-guardians exclude each other")
 	case m.noSwitch && m.anyway:
 		return c, exit.Usagef("--no-switch and --switch-anyway exclude each other")
@@ -214,7 +217,7 @@ func (m *mover) config() (c move.Config, err error) {
 	if err := m.readFiles(); err != nil {
 		return c, err
 	}
-	c.Home, c.Jobs = m.home, m.draft.File
+	c.Home, c.Jobs = m.plan.Home, m.plan.Draft.File
 	c.Options, err = m.PromptOptions()
 	return c, err
 }
@@ -237,21 +240,21 @@ func (m *mover) choose() (err error) {
 func (m *mover) readFiles() error {
 	files, err := jobcmd.FindJobs(m.cmd)
 	if err == nil {
-		m.home, err = cli.Home()
+		m.plan.Home, err = cli.Home()
 	}
 	if err != nil {
 		return err
 	}
-	if m.draft, err = jobs.OpenDraft(files.Config); err != nil {
+	if m.plan.Draft, err = jobs.OpenDraft(files.Config); err != nil {
 		return m.badConfig(err)
 	}
-	if m.addrs, err = m.Addresses(m.bootstrap); err != nil {
+	if m.plan.Addrs, err = m.Addresses(m.bootstrap); err != nil {
 		return err
 	}
-	if m.people, err = guarding.GuardiansOf(m.guardians); err != nil {
+	if m.plan.People, err = guarding.GuardiansOf(m.plan.Guardians); err != nil {
 		return err
 	}
-	m.pages, err = guarding.LanguageOf(m.language)
+	m.plan.Pages, err = guarding.LanguageOf(m.language)
 	return err
 }
 
@@ -272,7 +275,7 @@ func (m *mover) explain(ctx context.Context, err error) error {
 		return exit.InterruptedError{Err: exit.WithHint(ctx.Err(), exit.Interrupted, "run the same command again; it sends only what is missing")}
 	case errors.Is(err, move.ErrMayNotRead):
 		return exit.WithHint(err, exit.NoRight, fmt.Sprintf("run the command on a machine with full rights; "+
-			"or first, with the kit or with guardians' shares: holdfast recover --name %.54s-read --phrase-file KIT", m.name))
+			"or first, with the kit or with guardians' shares: holdfast recover --name %.54s-read --phrase-file KIT", m.plan.Name))
 	case errors.Is(err, move.ErrNoSuchItem):
 		return exit.WithHint(err, exit.Usage,
 			"--leave takes what the same command lists with --dry-run; --skip takes a bucket, or 8 digits of a snapshot's ID")

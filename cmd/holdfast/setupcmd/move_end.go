@@ -32,8 +32,8 @@ func (m *mover) showLost(i move.Item) {
 
 // hintsAbout keeps hints from naming the vault where commands find it anyway.
 func (m *mover) hintsAbout(id ident.CID) {
-	if usual, _ := m.home.Find(""); usual != m.name { // without a usual one the name is needed
-		m.Hints.About(m.home, m.name, id)
+	if usual, _ := m.plan.Home.Find(""); usual != m.plan.Name { // without a usual one the name is needed
+		m.Hints.About(m.plan.Home, m.plan.Name, id)
 		return
 	}
 	m.Hints.ReachedBy(func(r *cli.VaultReach) { r.Name, r.ID = "", "" }) // a job may have named the new vault as it was called before the switch
@@ -98,9 +98,9 @@ func (m *mover) showResult(r move.Result) {
 // conclude ends a run whose passes have ended.
 func (m *mover) conclude(undone []string) error {
 	r := m.move.Result
-	m.written = m.move.Kit()
-	if p, err := m.home.Load(m.name); err == nil && p.Vault == m.move.New {
-		m.charter, _ = p.FirstCharter() // the vault has been opened with it
+	m.plan.Written = m.move.Kit()
+	if p, err := m.plan.Home.Load(m.plan.Name); err == nil && p.Vault == m.move.New {
+		m.plan.Charter, _ = p.FirstCharter() // the vault has been opened with it
 		m.hintsAbout(p.Vault)
 	}
 	m.showResult(r)
@@ -113,13 +113,13 @@ func (m *mover) conclude(undone []string) error {
 		return m.errUnfinished()
 	}
 	m.warnOfOldLocks()
-	for _, advice := range move.Stranded(m.home, m.name) {
+	for _, advice := range move.Stranded(m.plan.Home, m.plan.Name) {
 		m.Warn("%s", advice)
 	}
 	var todo []todoJSON
 	if m.copy == nil {
 		m.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.",
-			m.name, m.name)
+			m.plan.Name, m.plan.Name)
 		m.showBehind(r.Behind)
 		todo = m.todoAfter(r, undone)
 	} else {
@@ -130,7 +130,7 @@ func (m *mover) conclude(undone []string) error {
 		m.emitEnd(nil)
 		return nil
 	}
-	todo = slices.Concat(m.papersOf(m.charter), m.left, todo)
+	todo = slices.Concat(m.papersOf(m.plan.Charter), m.left, todo)
 	m.say("\nWhat you still have to do:")
 	m.showTodo(todo)
 	if m.emitEnd(todo); len(undone) > 0 {
@@ -144,11 +144,11 @@ func (m *mover) conclude(undone []string) error {
 
 // warnOfOldLocks is for the off-site copies, which follow the new vault from the switch on.
 func (m *mover) warnOfOldLocks() {
-	p, err := m.home.Load(m.name)
+	p, err := m.plan.Home.Load(m.plan.Name)
 	if err != nil {
 		return
 	}
-	records, _ := destination.Open(m.home, p).List() // status reports one that cannot be read
+	records, _ := destination.Open(m.plan.Home, p).List() // status reports one that cannot be read
 	for _, r := range records {
 		if old, now := r.Former, m.Clock(); old.Vault == m.move.Old && old.LockedUntil.After(now) {
 			m.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: holdfast offsite run",
@@ -159,7 +159,7 @@ func (m *mover) warnOfOldLocks() {
 
 // carryLate lists strict holds as the move did, which a plain copy would not.
 func (m *mover) carryLate(ctx context.Context) (err error) {
-	if m.move.Stage != move.Moved && oldvault.Is(m.home, m.move.Name) {
+	if m.move.Stage != move.Moved && oldvault.Is(m.plan.Home, m.move.Name) {
 		return exit.WithHint(fmt.Errorf("--late continues only the last move, and that was not out of %s", m.move.Name), exit.Usage,
 			"to copy its snapshots instead: holdfast copy --vault "+m.move.Name+" --to NEW")
 	}
@@ -209,7 +209,7 @@ func (m *mover) showBehind(b move.Behind) {
 
 // isReplaced reports whether a device is a lost machine whose work this one has taken over.
 func (m *mover) isReplaced(d move.Device) bool {
-	record, _ := m.lostBook().Load() // without it the device is listed
+	record, _ := m.plan.Successor().Book().Load() // without it the device is listed
 	return slices.ContainsFunc(record.Machines, func(l resume.Lost) bool { return l.IsGone() && l.Device == d.Key })
 }
 
@@ -218,11 +218,11 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	for _, text := range undone {
 		add("fix_switch", "Fix this: "+text+".")
 	}
-	if people := guarding.Serving(m.charter); len(people) > 0 {
+	if people := guarding.Serving(m.plan.Charter); len(people) > 0 {
 		add("tell_guardians", "Ask each guardian to confirm their share of the new vault. An invited one needs no flags:",
 			"holdfast guardian confirm --key FILE --vault "+m.move.New.String()+" --bootstrap ADDR")
 	}
-	late := "holdfast vault move --late --vault " + m.name
+	late := "holdfast vault move --late --vault " + m.plan.Name
 	devices := slices.DeleteFunc(slices.Clone(r.Behind.Devices), m.isReplaced)
 	for _, d := range devices {
 		commands := []string{fmt.Sprintf("holdfast vault join --name NAME --rights %s --phrase-file NEW-KIT", d.Rights)}
@@ -238,9 +238,9 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
 	}
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new kit is off this machine and the new vault passes this check"+prose.Mark(r.Thin, ", which it does not yet")+":",
-		"holdfast status --exit-code --vault "+m.name)
-	if move.SourceOf(m.home, m.move.New).Whole && destination.Any(m.home, m.name) {
-		add("keep_old_kit", "Keep the old kit as long as the old vault has off-site copies. Check that each copy of the new vault becomes complete:", "holdfast offsite list --vault "+m.name)
+		"holdfast status --exit-code --vault "+m.plan.Name)
+	if move.SourceOf(m.plan.Home, m.move.New).Whole && destination.Any(m.plan.Home, m.plan.Name) {
+		add("keep_old_kit", "Keep the old kit as long as the old vault has off-site copies. Check that each copy of the new vault becomes complete:", "holdfast offsite list --vault "+m.plan.Name)
 	}
 	return append(all, m.endOfOld(r)...)
 }

@@ -61,8 +61,8 @@ func (m *mover) backUpFirst(ctx context.Context) (saved bool) {
 
 // jobsOfOld returns the old vault's jobs in holdfast.toml, and those of other files that have run.
 func (m *mover) jobsOfOld() (all []jobs.Job) {
-	files := []string{m.draft.File}
-	for _, ran := range jobs.OpenBook(m.home.Dir).Look(m.Clock()) {
+	files := []string{m.plan.Draft.File}
+	for _, ran := range jobs.OpenBook(m.plan.Home.Dir).Look(m.Clock()) {
 		if ran.Vault == m.move.Old.String() && ran.File != "" && !slices.Contains(files, ran.File) {
 			files = append(files, ran.File)
 		}
@@ -70,8 +70,8 @@ func (m *mover) jobsOfOld() (all []jobs.Job) {
 	for _, file := range files {
 		d, _ := jobs.OpenDraft(file) // the job's alarm reports a file that cannot be read
 		for _, j := range d.Jobs {
-			name, _ := m.home.Find(j.Value("vault"))
-			if p, err := m.home.Load(name); err == nil && p.Vault == m.move.Old {
+			name, _ := m.plan.Home.Find(j.Value("vault"))
+			if p, err := m.plan.Home.Load(name); err == nil && p.Vault == m.move.Old {
 				all = append(all, j)
 			}
 		}
@@ -83,12 +83,12 @@ func (m *mover) jobsOfOld() (all []jobs.Job) {
 // finishMove. Done says that a dry run has ended.
 //
 // SPEC: Nodes may be merely off, so `setup` never starts a move unasked.
-func (s *session) startMove(ctx context.Context, paths []string) (done bool, _ error) {
+func (s *installer) startMove(ctx context.Context, paths []string) (done bool, _ error) {
 	h, err := cli.Home()
-	if err != nil || s.from.Address != "" || len(s.store) > 0 {
+	if err != nil || s.from.Address != "" || len(s.plan.Store) > 0 {
 		return false, err
 	}
-	found, err := move.Find(move.Config{Home: h}, cmp.Or(s.Vault, s.name, s.VaultRef()), true)
+	found, err := move.Find(move.Config{Home: h}, cmp.Or(s.Vault, s.plan.Name, s.VaultRef()), true)
 	if err != nil && s.mayMove {
 		return false, exit.WithHint(err, exit.Explain(err).Exit, "--move needs a vault that this machine may read; first run holdfast recover --phrase-file KIT")
 	}
@@ -103,12 +103,12 @@ func (s *session) startMove(ctx context.Context, paths []string) (done bool, _ e
 	if err := s.checkBeforeMove(ctx, paths); err != nil {
 		return false, err
 	}
-	m.kit = s.kit
+	m.plan.KitFile = s.plan.KitFile
 	if err := m.explain(ctx, m.begin(ctx, found.Name, paths)); err != nil || s.timers.Dry {
 		return true, err
 	}
 	s.adopt(m)
-	s.carried = true
+	s.plan.Carried = true
 	if m.move.Stage == move.Moved {
 		s.left = append(s.left, m.forSetup...)
 	} else {
@@ -118,29 +118,29 @@ func (s *session) startMove(ctx context.Context, paths []string) (done bool, _ e
 }
 
 // mover returns a move that takes the flags which both commands have.
-func (s *session) mover() *mover {
-	m := &mover{session: &session{App: s.App, flags: s.flags, cmd: s.cmd}, ofSetup: true}
-	m.phrase = ""
+func (s *installer) mover() *mover {
+	m := &mover{session: &session{App: s.App, flags: s.flags, cmd: s.cmd, plan: setup.Plan{Request: s.plan.Request}}, ofSetup: true}
+	m.plan.Phrase = ""
 	for i, t := range waitingTimes {
-		m.times[i] = prose.Mark(s.given(t.flag), s.times[i]) // the others are the old vault's
+		m.plan.Times[i] = prose.Mark(s.given(t.flag), s.plan.Times[i]) // the others are the old vault's
 	}
 	if s.given("strict-holds") {
-		m.strict = fmt.Sprintf("%.0fs", s.strictLimit.Seconds())
+		m.strict = fmt.Sprintf("%.0fs", s.plan.StrictLimit.Seconds())
 	}
 	return m
 }
 
 // adopt leaves setup a machine that has its vault, and drops the flags that the move has used.
-func (s *session) adopt(m *mover) {
-	s.formerKit, s.phrase, s.name, s.kit, s.Vault = s.phrase, "", "", "", m.name
-	s.guardians, s.operators = nil, nil
+func (s *installer) adopt(m *mover) {
+	s.plan.FormerKit, s.plan.Phrase, s.plan.Name, s.plan.KitFile, s.Vault = s.plan.Phrase, "", "", "", m.plan.Name
+	s.plan.Guardians, s.plan.Operators = nil, nil
 	for _, used := range []string{"kit", "guardian", "threshold", "operator"} {
 		s.cmd.Flag(used).Changed = false
 	}
 }
 
 // typed returns this command line, without the flags that a hint adds. A placeholder stands for a value that may be secret.
-func (s *session) typed(paths []string) remedy.Command {
+func (s *installer) typed(paths []string) remedy.Command {
 	line := append(remedy.Command{"setup"}, paths...)
 	s.cmd.Flags().Visit(func(f *pflag.Flag) {
 		list, isList := f.Value.(pflag.SliceValue)
@@ -162,7 +162,7 @@ func (s *session) typed(paths []string) remedy.Command {
 }
 
 // wantsMove goes on with a move that the owner has begun, and otherwise offers one if a recovered vault has no quorum.
-func (s *session) wantsMove(ctx context.Context, m *mover, found *move.Move, paths []string) (bool, error) {
+func (s *installer) wantsMove(ctx context.Context, m *mover, found *move.Move, paths []string) (bool, error) {
 	p, _ := found.Home.Load(found.Name) // the switch may have been cut off between two names
 	g, err := ledger.ReadGrant(p.Grant)
 	isReader := err == nil && !g.Rights.CanAppend()
@@ -198,12 +198,12 @@ func (s *session) wantsMove(ctx context.Context, m *mover, found *move.Move, pat
 	if wanted, err := s.confirmOr(ctx, "Are they gone for good, and does this machine replace a lost one? Then move", "no"); !wanted {
 		return false, cmp.Or(err, refusal)
 	}
-	m.few, s.takeOver = m.few || isFew, true
+	m.plan.AllowFew, s.plan.TakeOver = m.plan.AllowFew || isFew, true
 	return true, nil
 }
 
 // stoppageOf finds none in a vault that cannot be reached at all: setup reports that.
-func (s *session) stoppageOf(ctx context.Context, h local.Home, name string) (_ move.Stoppage, stopped bool) {
+func (s *installer) stoppageOf(ctx context.Context, h local.Home, name string) (_ move.Stoppage, stopped bool) {
 	v, err := vault.Open(ctx, h, name, s.Options())
 	if err != nil {
 		return move.Stoppage{}, false
@@ -234,8 +234,8 @@ func (m *mover) begin(ctx context.Context, name string, paths []string) error {
 	if m.move.Stage == move.Switching {
 		return m.proceed(ctx)
 	}
-	m.name = m.move.Name
-	m.unlisted, _ = setup.SourcesOf(paths, nil) // they are checked, and the kit must lie outside them
+	m.plan.Name = m.move.Name
+	m.plan.Unlisted, _ = setup.SourcesOf(paths, nil) // they are checked, and the kit must lie outside them
 	if err := m.choose(); err != nil {
 		return err
 	}
@@ -243,36 +243,23 @@ func (m *mover) begin(ctx context.Context, name string, paths []string) error {
 }
 
 // finishMove carries the history after setup's first backups. It waits with that while the lost machine's jobs are not resumed.
-func (s *session) finishMove(ctx context.Context, hasJobs bool) error {
+func (s *installer) finishMove(ctx context.Context, hasJobs bool) error {
 	m := s.moving
 	if m == nil {
 		return nil
 	}
-	if !hasJobs && s.awaitsJobs() {
+	if !hasJobs && s.plan.Successor().AwaitsJobs() {
 		s.todo(todoUnfinished, "The history is not carried yet, because today's files go first. Setup goes on with it once a job exists. To carry it now:",
-			s.command("vault", "move", "--vault", s.name))
+			s.command("vault", "move", "--vault", s.plan.Name))
 		return nil
 	}
-	m.unsaved, m.draft = !s.saved, s.draft
+	m.unsaved, m.plan.Draft = !s.saved, s.plan.Draft
 	if err := m.explain(ctx, m.proceed(ctx)); err != nil {
 		s.todo(todoUnfinished, "The move is not finished. Until it is, jobs back up into the new vault, and a recovery needs both kits.")
 		return err
 	}
-	s.left, s.moving, s.Vault = append(s.left, m.forSetup...), nil, s.name
+	s.left, s.moving, s.Vault = append(s.left, m.forSetup...), nil, s.plan.Name
 	return nil
-}
-
-// awaitsJobs reports whether a lost machine had jobs that are neither resumed nor declined.
-func (s *session) awaitsJobs() bool {
-	record, _ := s.lostBook().Load() // recallStep has reported that
-	for _, l := range record.Machines {
-		for _, item := range l.Open(s.settingsHere()) {
-			if len(item.Jobs) > 0 {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // writtenVault returns this machine's name for the vault that takes its backups.
@@ -280,11 +267,5 @@ func (s *session) writtenVault() string {
 	if s.moving != nil {
 		return s.moving.move.Target()
 	}
-	return s.name
-}
-
-// isOldKit reports whether a kit is that of the vault which a move has replaced by another. Setup is then repeated as it was typed.
-func isOldKit(h local.Home, k local.Kit, now local.Profile) bool {
-	m, found := oldvault.Finished(h, k.Vault)
-	return found && m.KitShown && m.New == now.Vault
+	return s.plan.Name
 }

@@ -74,7 +74,7 @@ type lockedJSON struct {
 
 func (m *mover) planOf(s move.Survey, limit time.Duration) movePlanMessage {
 	p := movePlanMessage{
-		DryRun: m.timers.Dry, Name: m.name, OldVault: m.move.Old.String(), Snapshots: s.Snapshots, Objects: s.Objects, Roots: s.Buckets.Roots,
+		DryRun: m.timers.Dry, Name: m.plan.Name, OldVault: m.move.Old.String(), Snapshots: s.Snapshots, Objects: s.Objects, Roots: s.Buckets.Roots,
 		Buckets: []string{}, StrictHolds: []strictHoldJSON{}, Locks: []locksJSON{}, Doubts: prose.ListOf(s.Doubts),
 		States: statesOf(s.States),
 	}
@@ -138,7 +138,7 @@ func (moveMessage) MessageType() string { return "move" }
 func (m *mover) emitEnd(todo []todoJSON) {
 	n := m.move.Note
 	end := moveMessage{
-		Name: n.Name, OldVault: n.Old.String(), NewVault: n.New.String(), OldName: n.Name, NewName: n.NewName, Kit: m.written.File,
+		Name: n.Name, OldVault: n.Old.String(), NewVault: n.New.String(), OldName: n.Name, NewName: n.NewName, Kit: m.plan.Written.File,
 		Result: n.Result, Left: prose.ListOf(n.Leave), Skipped: prose.ListOf(n.Skip), Todo: append([]todoJSON{}, todo...),
 		BucketsAt: cli.TimeIfSet(n.BucketsAt),
 	}

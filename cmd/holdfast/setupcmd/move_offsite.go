@@ -56,7 +56,7 @@ func (m *mover) checkFromOffsite() error {
 	if m.from.Address == "" && m.older {
 		return exit.Usagef("--%s needs --%s", olderFlag, fromOffsiteFlag)
 	}
-	needsCopy := len(m.store)+len(m.shares) > 0 || m.oldKit+m.from.CopyTo != "" || m.startOver
+	needsCopy := len(m.plan.Store)+len(m.shares) > 0 || m.oldKit+m.from.CopyTo != "" || m.plan.StartOver
 	if m.from.Address == "" && needsCopy {
 		return exit.Usagef("--store, --start-over, --phrase-file, --share and --copy-to need --%s", fromOffsiteFlag)
 	}
@@ -68,7 +68,7 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	if err := m.planNewStore(); err != nil {
 		return err
 	}
-	again := m.again || m.givesUp() // the vault of a finished move has died too
+	again := m.again || m.plan.GivesUp() // the vault of a finished move has died too
 	key, name, err := m.keyOfCopy(ctx, config, again)
 	if err != nil {
 		return err
@@ -127,15 +127,15 @@ func (m *mover) checkKitIsNewest() error {
 
 // setInterimAside lets the filled vault take the place of one that a gateway has begun while the copy could not be asked.
 func (m *mover) setInterimAside() (todo []todoJSON) {
-	names, _ := m.home.Names() // the move has listed them
+	names, _ := m.plan.Home.Names() // the move has listed them
 	for _, name := range names {
-		asked, found, _ := destination.AskedOf(m.home, name) // a damaged note proves nothing
+		asked, found, _ := destination.AskedOf(m.plan.Home, name) // a damaged note proves nothing
 		isInterim := found && asked.Earlier && asked.Address.SamePlace(m.copy.Address)
-		if name == m.name || !isInterim {
+		if name == m.plan.Name || !isInterim {
 			continue
 		}
-		if err := m.home.SetAside(name, true); err != nil {
-			m.Warn("the gateway needs --vault %s from now on: %v", m.name, err)
+		if err := m.plan.Home.SetAside(name, true); err != nil {
+			m.Warn("the gateway needs --vault %s from now on: %v", m.plan.Name, err)
 		}
 		todo = append(todo, todoJSON{"restart", "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
 			[]string{"holdfast bucket list --vault " + name}})
@@ -151,7 +151,7 @@ func (m *mover) keyOfCopy(ctx context.Context, config move.Config, again bool) (
 		}
 	}
 	s, err := access.ReadSecrets(ctx, m.App, m.oldKit, m.shares)
-	return offline.Config{Vault: s.Kit.Vault, Entropy: s.Kit.Entropy, Shares: s.Shares}, cmp.Or(m.name, s.Kit.Name), err
+	return offline.Config{Vault: s.Kit.Vault, Entropy: s.Kit.Entropy, Shares: s.Shares}, cmp.Or(m.plan.Name, s.Kit.Name), err
 }
 
 // planNewStore checks the folders of --store, and writes nothing.
@@ -159,7 +159,7 @@ func (m *mover) planNewStore() error {
 	if err := m.planStore(); err != nil {
 		return err
 	}
-	if m.own.Adopted {
+	if m.plan.Own.Adopted {
 		return exit.WithHint(errors.New("the folders of --store hold a store already"), exit.Usage,
 			"name an empty folder; if that store still works: holdfast recover --phrase-file KIT --store DIR")
 	}
@@ -168,14 +168,14 @@ func (m *mover) planNewStore() error {
 
 // makeNewStore makes the store of --store, which the questions about the new vault need.
 func (m *mover) makeNewStore(ctx context.Context) (err error) {
-	if len(m.store) == 0 {
+	if len(m.plan.Store) == 0 {
 		return nil
 	}
 	if m.timers.Dry {
-		m.say("\nThe new store would be made in %s.", prose.Some(m.store))
+		m.say("\nThe new store would be made in %s.", prose.Some(m.plan.Store))
 		return errPlanned
 	}
-	if m.givesUp() {
+	if m.plan.GivesUp() {
 		store, err := thisstore.Of(m.App)
 		if err == nil {
 			err = store.GiveUp(ctx, nil)
@@ -184,9 +184,9 @@ func (m *mover) makeNewStore(ctx context.Context) (err error) {
 			return thisstore.Explain(err)
 		}
 		m.say("\nThe old store is set aside.")
-		m.dead = seats.Layout{}
+		m.plan.Dead = seats.Layout{}
 	}
-	if m.addrs, err = m.store.Apply(ctx, m.App); err != nil {
+	if m.plan.Addrs, err = m.folders().Apply(ctx, m.App); err != nil {
 		return err
 	}
 	return thisstore.Start(ctx)
@@ -197,7 +197,7 @@ func (m *mover) checkSameTime() error {
 	if m.move.AsOf.Equal(m.copy.AsOf) {
 		return nil
 	}
-	return exit.WithHint(fmt.Errorf("nothing was carried now, because vault %s was already filled from the copy as of another time", m.name), exit.Usage,
+	return exit.WithHint(fmt.Errorf("nothing was carried now, because vault %s was already filled from the copy as of another time", m.plan.Name), exit.Usage,
 		"to go on with that vault: holdfast setup PATH; to fill a further one: holdfast vault move --again with the same --from-offsite, --as-of and kit")
 }
 
@@ -236,12 +236,12 @@ func (m *mover) announceCopy(s move.Survey) error {
 
 // roomInStore divides the bytes of a vault among the seats of the store that --store makes.
 func (m *mover) roomInStore(stored int64) (needs []room.Need) {
-	if len(m.store) == 0 { // other machines may share the load
+	if len(m.plan.Store) == 0 { // other machines may share the load
 
 		return nil
 	}
-	for _, seat := range m.own.Seats {
-		if path := m.own.FolderOf(seat).Path; path != "" {
+	for _, seat := range m.plan.Own.Seats {
+		if path := m.plan.Own.FolderOf(seat).Path; path != "" {
 			needs = append(needs, room.Need{For: "the new store", Path: path, Bytes: stored / seats.Count, Usable: seats.RoomForBackups})
 		}
 	}
@@ -250,10 +250,10 @@ func (m *mover) roomInStore(stored int64) (needs []room.Need) {
 
 // concludeCopy is the end of a move from a copy.
 func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
-	m.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.name)
+	m.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.plan.Name)
 	if m.move.HasOld() {
 		m.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
-		if len(m.store) == 0 {
+		if len(m.plan.Store) == 0 {
 			m.say("If the old vault's nodes have backups that never reached the copy, add them with: holdfast vault move --late")
 		}
 	}
@@ -265,7 +265,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	for _, text := range undone {
 		add("fix_switch", "Fix this: "+text+".")
 	}
-	if len(m.charter.Guardians) > 0 {
+	if len(m.plan.Charter.Guardians) > 0 {
 		add("tell_guardians", "Ask each guardian to confirm their share of the new vault:", "holdfast guardian confirm")
 	}
 	if len(r.Behind.Devices) > 1 || len(r.Behind.Devices) > 0 && m.move.HasOld() {
@@ -278,11 +278,11 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	if r.Behind.Past {
 		add("close_again", "The copy knows nothing after its last update. If you have closed a bucket or ended a key since then, do that again.")
 	}
-	if pending, _ := m.lostBook().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
+	if pending, _ := m.plan.Successor().Book().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
 		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", "holdfast setup")
 	}
 	switch {
-	case m.ofSetup || destination.Any(m.home, m.name): // setup offers one itself
+	case m.ofSetup || destination.Any(m.plan.Home, m.plan.Name): // setup offers one itself
 	case m.copy.Address.IsFriend():
 		add("offsite", "Give the new vault its copy. Ask your friend for the line of holdfast offsite keep --new-line, then:", "holdfast offsite add LINE")
 	default:
@@ -294,7 +294,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 
 // startFromCopy is setup's first step with --from-offsite. It runs the move with the flags that both commands have,
 // and leaves setup a machine that has its vault. Done says that a dry run has ended.
-func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool, _ error) {
+func (s *installer) startFromCopy(ctx context.Context, paths []string) (done bool, _ error) {
 	if s.from.Address == "" {
 		if s.from.CopyTo != "" {
 			return false, exit.Usagef("--copy-to needs --%s", fromOffsiteFlag)
@@ -308,18 +308,18 @@ func (s *session) startFromCopy(ctx context.Context, paths []string) (done bool,
 		return false, err
 	}
 	m := s.mover()
-	m.oldKit = s.phrase
+	m.oldKit = s.plan.Phrase
 	if err := m.explain(ctx, m.run(ctx)); err != nil || s.timers.Dry {
 		return true, err
 	}
 	s.adopt(m)
 	s.typedKey, s.copyLacks = m.copy.TypedKey, m.errUnfinished()
-	s.left, s.carried = append(s.left, m.forSetup...), len(m.forSetup) > 0
+	s.left, s.plan.Carried = append(s.left, m.forSetup...), len(m.forSetup) > 0
 	return false, nil
 }
 
 // checkBeforeMove finds the mistakes that would otherwise end setup after the long part.
-func (s *session) checkBeforeMove(ctx context.Context, paths []string) error {
+func (s *installer) checkBeforeMove(ctx context.Context, paths []string) error {
 	sources, err := setup.SourcesOf(paths, nil)
 	if err == nil && sources.FirstEmpty() != "" {
 		err = fmt.Errorf("%s holds no data, and a snapshot without it would become the vault's newest", sources.FirstEmpty())
@@ -334,8 +334,8 @@ func (s *session) checkBeforeMove(ctx context.Context, paths []string) error {
 	if len(s.revoke) > 0 {
 		return exit.Usagef("--revoke cannot be used with --%s or a move: no old machine belongs to the new vault", fromOffsiteFlag)
 	}
-	if err := s.checkFlags(ctx); err != nil || s.kit == "" {
+	if err := s.checkFlags(ctx); err != nil || s.plan.KitFile == "" {
 		return err
 	}
-	return sources.CheckKit(s.kit)
+	return sources.CheckKit(s.plan.KitFile)
 }

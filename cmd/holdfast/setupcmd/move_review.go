@@ -63,7 +63,7 @@ func (m *mover) showContents(s move.Survey) {
 			buckets, versions, size = buckets+1, versions+b.Objects+b.OldVersions, size+b.Bytes+b.OldBytes
 		}
 	}
-	m.say("Vault %s has %s, %s, %s (%s in %s) and %s to carry.", m.name,
+	m.say("Vault %s has %s, %s, %s (%s in %s) and %s to carry.", m.plan.Name,
 		datakind.Snapshots.Count(int64(s.Snapshots)), datakind.Objects.Count(int64(s.Objects)), datakind.BucketObjects.Count(versions),
 		prose.FormatSize(size), prose.Plural(buckets, "bucket"), datakind.IPFSRoots.Count(s.Buckets.Roots))
 	for _, d := range s.Revoked {

@@ -71,7 +71,7 @@ func roomMessageOf(s move.Shortage) moveRoomMessage {
 
 // countRoom comes before the vault is made. It stops only a move whose first backups would not fit.
 func (m *mover) countRoom(s move.Survey) error {
-	room := move.RoomAt(m.chosen)
+	room := move.RoomAt(m.plan.Chosen)
 	if s.Everything == 0 || !room.Known {
 		return nil
 	}
@@ -132,7 +132,7 @@ func largerMainVolume(ask string, operators []string) remedy.Remedy {
 }
 
 func (m *mover) isOnOwnDisks() bool {
-	return situation.OfProfile(m.home, m.move.Old.String()).Alone
+	return situation.OfProfile(m.plan.Home, m.move.Old.String()).Alone
 }
 
 // settleShortage lists what does not fit. Neither --yes nor --switch-anyway accepts that.
@@ -170,13 +170,13 @@ func (m *mover) errNoRoom(s move.Shortage) error {
 	}
 	again := m.retry
 	if again == nil {
-		again = remedy.Command{"vault", "move", "--vault", m.name}
+		again = remedy.Command{"vault", "move", "--vault", m.plan.Name}
 	}
 	if m.yes && !slices.Contains(again, "--yes") {
 		again = again.With("--yes")
 	}
 	plan = append(plan,
-		remedy.Remedy{Text: "another disk can keep a copy of the history", Command: remedy.Command{"offsite", "add", "DIR", "--vault", m.name}},
+		remedy.Remedy{Text: "another disk can keep a copy of the history", Command: remedy.Command{"offsite", "add", "DIR", "--vault", m.plan.Name}},
 		situation.GivingUp("to switch without the history", again.With("--"+leaveHistoryFlag)))
 	text := "this machine was not switched, because there is no room for the history"
 	if m.goesFirst {
@@ -211,7 +211,7 @@ func shortageLines(s move.Shortage) (lines []string) {
 // endOfOld returns the last steps of a move: how the old vault's space comes back, or why it must not yet.
 // Whether an off-site copy makes up for a gap is left to status.
 func (m *mover) endOfOld(r move.Result) []todoJSON {
-	old, _ := oldvault.Finished(m.home, m.move.Old)
+	old, _ := oldvault.Finished(m.plan.Home, m.move.Old)
 	var writes oldvault.Writes
 	if old.Carried != nil {
 		writes = old.Carried.Writes

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/app/move"
+	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
@@ -24,12 +25,12 @@ import (
 // rulesFor takes the old vault's value for each time that no flag gives. It returns the new vault's limit of strict holds.
 func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 	if m.move.Created() {
-		p, err := m.home.Load(m.move.Target())
+		p, err := m.plan.Home.Load(m.move.Target())
 		if err == nil {
-			m.charter, err = p.FirstCharter()
+			m.plan.Charter, err = p.FirstCharter()
 		}
 		m.warnOfLateFlags()
-		return move.Rules(m.charter).StrictHolds, err
+		return move.Rules(m.plan.Charter).StrictHolds, err
 	}
 	if err := m.pastFlags.Check(); err != nil {
 		return 0, err
@@ -37,11 +38,11 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 	m.pastPreset = s.LongPast
 	old := move.Rules(s.Charter)
 	was := [...]time.Duration{
-		retention: old.Retention, cooling: old.Cooling, trash: old.Trash, expiry: time.Duration(old.Expiry.After) * time.Second,
+		setup.Retention: old.Retention, setup.Cooling: old.Cooling, setup.Trash: old.Trash, setup.Expiry: time.Duration(old.Expiry.After) * time.Second,
 	}
 	for i, t := range waitingTimes {
-		m.times[i] = cmp.Or(m.times[i], fmt.Sprintf("%ds", was[i]/time.Second))
-		if _, err := t.within.Parse(m.times[i], true); err != nil { // newVault applies the lower bound
+		m.plan.Times[i] = cmp.Or(m.plan.Times[i], fmt.Sprintf("%ds", was[i]/time.Second))
+		if _, err := t.within.Parse(m.plan.Times[i], true); err != nil { // newVault applies the lower bound
 			return 0, exit.Usagef("--%s: %w", t.flag, err)
 		}
 	}
@@ -56,8 +57,8 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 
 // warnOfLateFlags is silent about the flags that a repeated command line has, unless they ask for other times.
 func (m *mover) warnOfLateFlags() {
-	has := move.Rules(m.charter)
-	if past, _ := longpast.Stated(m.charter); m.shown == "" && m.pastFlags.Apply(past) != past {
+	has := move.Rules(m.plan.Charter)
+	if past, _ := longpast.Stated(m.plan.Charter); m.shown == "" && m.pastFlags.Apply(past) != past {
 		m.Warn("the new vault exists, so its long past stays; to alter it: holdfast vault change --vault %s --phrase-file KIT", m.move.Target())
 	}
 	for flag, is := range map[string]time.Duration{
@@ -66,22 +67,22 @@ func (m *mover) warnOfLateFlags() {
 	} {
 		if want, err := cli.ParseSpan(m.cmd.Flag(flag).Value.String()); m.given(flag) && m.shown == "" && (err != nil || want != is) {
 			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT%s",
-				flag, m.move.Target(), prose.Mark(len(m.charter.Guardians) == 0, "; it has no guardians, so its protection can only be raised"))
+				flag, m.move.Target(), prose.Mark(len(m.plan.Charter.Guardians) == 0, "; it has no guardians, so its protection can only be raised"))
 		}
 	}
 }
 
 // newVault puts setup's questions, and creates the vault.
 func (m *mover) newVault(ctx context.Context, s move.Survey) error {
-	m.start, m.kit = startNew, cmp.Or(cli.Absolute(m.kit), m.move.KitFile())
+	m.plan.Start, m.plan.KitFile = setup.StartNew, cmp.Or(cli.Absolute(m.plan.KitFile), m.move.KitFile())
 	if err := m.checkTimes(); err != nil { // before a store is made, or the old one is set aside
 		return err
 	}
 	if err := m.makeNewStore(ctx); err != nil {
 		return err
 	}
-	if own, err := pass.Open(m.home.Dir); len(m.addrs) == 0 && (err != nil || own.Self.IsZero()) {
-		m.addrs = s.Addresses
+	if own, err := pass.Open(m.plan.Home.Dir); len(m.plan.Addrs) == 0 && (err != nil || own.Self.IsZero()) {
+		m.plan.Addrs = s.Addresses
 	}
 	if err := m.survey(ctx); err != nil { // an earlier kit must not make it wait for operators that are gone
 		return err
@@ -89,12 +90,12 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 	if err := m.checkTimes(); err != nil { // the survey has found the network
 		return err
 	}
-	m.written = m.move.Kit()
-	if err := m.checkNewKit(m.kit); err != nil && !m.puts("kit") {
+	m.plan.Written = m.move.Kit()
+	if err := m.plan.CheckNewKit(m.plan.KitFile); err != nil && !m.puts(setup.AskKit) {
 		return exit.WithHint(err, exit.Usage, "name another file with --kit")
 	}
 	m.say("\nThe new vault:")
-	m.replaced = &s.Charter
+	m.plan.Replaced = &s.Charter
 	for _, settle := range []func(context.Context) error{
 		m.settleOperators, func(ctx context.Context) error { return m.settleOldGuardians(ctx, s.Charter) }, m.settleKit,
 	} {
@@ -115,7 +116,7 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 // guardsOperators reports whether the new vault's guardians approve each new operator.
 func (m *mover) guardsOperators(old ledger.Charter) bool {
 	wasLeftOpen := !old.GuardedMembers && len(old.Guardians) > 0
-	return len(m.people) > 0 && !wasLeftOpen
+	return len(m.plan.People) > 0 && !wasLeftOpen
 }
 
 // confirmRules is the last question. Limit is how far ahead a strict hold may end.
@@ -137,18 +138,18 @@ func (m *mover) confirmRules(ctx context.Context, old ledger.Charter, limit time
 // settleOldGuardians leaves it to the summary to confirm the old vault's guardians, if this machine can keep them all.
 func (m *mover) settleOldGuardians(ctx context.Context, old ledger.Charter) error {
 	known, unknown := m.move.Guardians(old)
-	hasFlags := len(m.guardians) > 0 || m.noGuardians || m.threshold != 0
+	hasFlags := len(m.plan.Guardians) > 0 || m.plan.NoGuardians || m.plan.Threshold != 0
 	if !m.summarizes || hasFlags || len(unknown) > 0 {
 		return m.keepGuardians(ctx, old)
 	}
-	m.people, m.threshold = known, int(old.Threshold)
+	m.plan.People, m.plan.Threshold = known, int(old.Threshold)
 	return nil
 }
 
 // keepGuardians offers the old vault's guardians, and never drops one without being told to.
 func (m *mover) keepGuardians(ctx context.Context, old ledger.Charter) error {
 	known, unknown := m.move.Guardians(old)
-	open := len(m.guardians) == 0 && !m.noGuardians && len(old.Guardians) > 0
+	open := len(m.plan.Guardians) == 0 && !m.plan.NoGuardians && len(old.Guardians) > 0
 	if open && len(unknown) == 0 && m.asks(true) {
 		var names []string
 		for _, p := range known {
@@ -161,17 +162,17 @@ func (m *mover) keepGuardians(ctx context.Context, old ledger.Charter) error {
 	}
 	switch missing := strings.Join(unknown, ", "); {
 	case open && len(unknown) == 0:
-		m.people, m.threshold = known, cmp.Or(m.threshold, int(old.Threshold))
-		m.guardians = []string{"kept"} // the question is answered
+		m.plan.People, m.plan.Threshold = known, cmp.Or(m.plan.Threshold, int(old.Threshold))
+		m.plan.Guardians = []string{"kept"} // the question is answered
 	case open && m.asks(true):
 		m.say("\nThis machine lacks the public files of the guardians %s. Give each guardian's .pub file, or invite them again.", missing)
 	case open:
 		return exit.WithHint(fmt.Errorf("no vault was created: this machine lacks the public files of the guardians %s", missing), exit.Usage,
 			"add --guardian with the .pub file of every guardian, or with a name from holdfast guardian invite; or add --no-guardians")
-	case len(m.people) == len(old.Guardians) && !slices.ContainsFunc(m.people, isNewTo(old)):
-		m.threshold = cmp.Or(m.threshold, int(old.Threshold))
+	case len(m.plan.People) == len(old.Guardians) && !slices.ContainsFunc(m.plan.People, isNewTo(old)):
+		m.plan.Threshold = cmp.Or(m.plan.Threshold, int(old.Threshold))
 	}
-	if err := m.checkGuardians(); err != nil && !m.puts("guardians") {
+	if err := m.plan.CheckGuardians(); err != nil && !m.puts(setup.AskGuardians) {
 		return exit.Usagef("--guardian: %w", err)
 	}
 	return m.settleGuardians(ctx)
@@ -187,7 +188,7 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 	m.say("\nThese rules are the old vault's, except where a flag sets them. If the words were stolen, a thief may have changed them:")
 	m.showTimeRows()
 	m.line("  %9s  a strict hold may end this far ahead; 0: there are none", days(limit))
-	if m.kitSkipsWaits() {
+	if m.plan.KitSkipsWaits() {
 		m.line("  but %s", situation.KitSkips(limit > 0))
 	}
 	if guarded {
@@ -197,44 +198,44 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 }
 
 func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.Duration, guarded bool) error {
-	wanted, c := slices.Clone(m.chosen), m.createOptions()
+	wanted, c := slices.Clone(m.plan.Chosen), m.createOptions()
 	c.StrictHolds, c.GuardedMembers = limit, guarded
 	if c.Expiry.After > 0 && old.Expiry.After > 0 {
 		c.Expiry.Newer = old.Expiry.Newer
 	}
-	if err := m.move.Create(ctx, c, m.kit); err != nil {
+	if err := m.move.Create(ctx, c, m.plan.KitFile); err != nil {
 		return err
 	}
-	m.written = m.move.Kit()
+	m.plan.Written = m.move.Kit()
 	m.say("\nThe new vault is created, with %s. Until the switch this machine calls it %s.",
-		prose.Plural(len(m.chosen), "operator"), m.move.NewName)
+		prose.Plural(len(m.plan.Chosen), "operator"), m.move.NewName)
 	m.noteMissed(wanted)
 	return nil
 }
 
 // announceKit writes the pages and tells the guardians, until a pass has ended: later, a missing page has been printed.
 func (m *mover) announceKit(ctx context.Context) error {
-	p, err := m.home.Load(m.move.Target())
+	p, err := m.plan.Home.Load(m.move.Target())
 	if err == nil {
-		m.charter, err = p.FirstCharter()
+		m.plan.Charter, err = p.FirstCharter()
 	}
-	if m.id, m.written = m.move.New, m.move.Kit(); err != nil || m.written.Kit == nil || m.move.Result.Kinds != nil || m.announced {
+	if m.plan.ID, m.plan.Written = m.move.New, m.move.Kit(); err != nil || m.plan.Written.Kit == nil || m.move.Result.Kinds != nil || m.announced {
 		return err
 	}
 	m.announced = true
-	if err := m.written.WritePapers(m.pages, m.charter); err != nil {
+	if err := m.plan.Written.WritePapers(m.plan.Pages, m.plan.Charter); err != nil {
 		m.Warn("a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
 	}
-	people := m.people
-	if m.start != startNew {
-		people = guarding.Serving(m.charter)
+	people := m.plan.People
+	if m.plan.Start != setup.StartNew {
+		people = guarding.Serving(m.plan.Charter)
 	}
 	guarding.Appointed(ctx, m.App, m.move.NewName, people)
 	if m.JSON && m.copy == nil { // jobs may write to the new vault from now on
-		m.Emit(stepMessage{"kit", stateDone, "The new kit is written to " + m.written.File + ". Print it now, and keep the old one too.", m.papersOf(m.charter)})
+		m.Emit(stepMessage{"kit", stateDone, "The new kit is written to " + m.plan.Written.File + ". Print it now, and keep the old one too.", m.papersOf(m.plan.Charter)})
 	}
 	m.say("The new kit is written. Do this now, while the data is carried:")
-	m.showTodo(m.papersOf(m.charter))
+	m.showTodo(m.papersOf(m.plan.Charter))
 	m.line("")
 	return nil
 }

@@ -86,7 +86,7 @@ func (f offsiteFlags) options() offsitecmd.AddOptions {
 
 // addCopy does the work of holdfast offsite add, which asks its own questions.
 func (s *session) addCopy(ctx context.Context, o offsitecmd.AddOptions) error {
-	a := s.ForStep(s.name)
+	a := s.ForStep(s.plan.Name)
 	defer s.LendInput(a)()
 	o.TypedKey = s.typedKey
 	o.Yes = o.Yes || s.yes
@@ -94,7 +94,7 @@ func (s *session) addCopy(ctx context.Context, o offsitecmd.AddOptions) error {
 }
 
 // offsiteStep adds the copy that was asked for, or offers one where a single machine has all the data.
-func (s *session) offsiteStep(ctx context.Context) {
+func (s *installer) offsiteStep(ctx context.Context) {
 	switch {
 	case s.offsite.address != "":
 		if err := s.addCopy(ctx, s.offsite.options()); err != nil {
@@ -102,7 +102,7 @@ func (s *session) offsiteStep(ctx context.Context) {
 		} else {
 			s.step("offsite", stateDone, "The off-site copy follows each backup.")
 		}
-	case s.onStore() && s.own.Listen == "" && !destination.Any(s.home, s.name):
+	case s.plan.OnStore() && s.plan.Own.Listen == "" && !destination.Any(s.plan.Home, s.plan.Name):
 		s.todo("offsite", "Fire or ransomware here would end all backups. Add an off-site copy. "+
 			"One friend can keep it, with holdfast offsite keep DIR --offer SIZE. For a bucket or a disk:", health.HintOffsite)
 	}

@@ -20,11 +20,11 @@ import (
 
 // findOldMachines lets a dry run name them, on a machine that a recovery has given access. A real run must not open
 // the vault yet: that may finish an interrupted enrolment, which the plan still has to do.
-func (s *session) findOldMachines(ctx context.Context) {
-	if !s.timers.Dry || s.phrase == "" || !s.home.Taken(s.name) {
+func (s *installer) findOldMachines(ctx context.Context) {
+	if !s.timers.Dry || s.plan.Phrase == "" || !s.plan.Home.Taken(s.plan.Name) {
 		return
 	}
-	s.Vault = s.name
+	s.Vault = s.plan.Name
 	v, err := s.Open(ctx)
 	if err == nil {
 		defer v.Close()
@@ -34,7 +34,7 @@ func (s *session) findOldMachines(ctx context.Context) {
 		s.Warn("the vault's other machines cannot be listed: %v", err)
 		return
 	}
-	s.old = setup.OldMachines(ctx, v, cli.Hostname(), s.sources.Paths)
+	s.plan.Old = setup.OldMachines(ctx, v, cli.Hostname(), s.plan.Sources.Paths)
 }
 
 func machineText(d history.Device) string {
@@ -48,14 +48,14 @@ func machineText(d history.Device) string {
 // oldMachineStep comes before the first backup, which a revoked machine then cannot read. Without --revoke or a
 // person's yes it revokes none: that cannot be undone.
 func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
-	isNew := s.start == startKit || s.phrase != "" && v.Replica.History.Height(v.Replica.Device()) == 0 && len(v.Replica.History.Devices()) > 1
+	isNew := s.plan.Start == setup.StartKit || s.plan.Phrase != "" && v.Replica.History.Height(v.Replica.Device()) == 0 && len(v.Replica.History.Devices()) > 1
 	if !isNew && len(s.revoke) == 0 {
 		return
 	}
 	for _, ref := range s.revoke {
 		s.revokeMachine(ctx, v, ref)
 	}
-	for _, d := range setup.OldMachines(ctx, v, cli.Hostname(), s.sources.Paths) {
+	for _, d := range setup.OldMachines(ctx, v, cli.Hostname(), s.plan.Sources.Paths) {
 		rights, wanted := "add backups", false
 		if d.Grant.Rights.CanRead() {
 			rights = "read all your backups, also the new ones"
@@ -87,10 +87,10 @@ func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref strin
 		err = errors.New("that is this machine")
 	}
 	if err == nil {
-		err = vaultcmd.Revoke(ctx, s.App, v, s.words.Entropy, d.Grant.Device.String(), s.yes)
+		err = vaultcmd.Revoke(ctx, s.App, v, s.plan.Words.Entropy, d.Grant.Device.String(), s.yes)
 	}
 	if err == nil || d.Revoked {
-		s.revoked = append(s.revoked, d.Grant.Device)
+		s.plan.Revoked = append(s.plan.Revoked, d.Grant.Device)
 	}
 	switch {
 	case err == nil:
@@ -106,7 +106,7 @@ func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref strin
 // answers is never called gone, since it may have moved.
 func (s *session) tellOldNode(v *vault.Session) {
 	const replace = "holdfast vault change --follow-network --phrase-file KIT"
-	former, known := setup.FormerSelves(s.home)
+	former, known := setup.FormerSelves(s.plan.Home)
 	c, answering := v.Replica.Charter(), setup.Answering(v)
 	for _, p := range former {
 		if slices.Contains(answering, p.Key) {

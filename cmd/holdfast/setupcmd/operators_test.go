@@ -17,16 +17,16 @@ func TestNamedOperatorIsNotLeftOut(t *testing.T) {
 	var s session
 	names := []string{"bakery", "books", "cafe", "florist", "grocer"}
 	for i, name := range names {
-		s.offer.Operators = append(s.offer.Operators, setup.Operator{Key: ident.PublicKey{byte(i + 1)}, Name: name})
+		s.plan.Offer.Operators = append(s.plan.Offer.Operators, setup.Operator{Key: ident.PublicKey{byte(i + 1)}, Name: name})
 	}
-	s.chosen = s.offer.Operators[:4]
-	for _, s.operators = range [][]string{nil, names[:4]} {
-		if err := s.checkEnough(len(s.chosen)); err != nil {
-			t.Errorf("--operator %v: %v", s.operators, err)
+	s.plan.Chosen = s.plan.Offer.Operators[:4]
+	for _, s.plan.Operators = range [][]string{nil, names[:4]} {
+		if err := s.refused(s.plan.CheckEnough()); err != nil {
+			t.Errorf("--operator %v: %v", s.plan.Operators, err)
 		}
 	}
-	s.operators = names
-	if err := s.checkEnough(len(s.chosen)); err == nil || exit.Explain(err).Exit != exit.Network || !strings.Contains(err.Error(), "grocer") {
+	s.plan.Operators = names
+	if err := s.refused(s.plan.CheckEnough()); err == nil || exit.Explain(err).Exit != exit.Network || !strings.Contains(err.Error(), "grocer") {
 		t.Errorf("without grocer: %v", err)
 	}
 }
@@ -46,9 +46,9 @@ func TestOperatorsAreLeftOutByNameOrFingerprint(t *testing.T) {
 		"yes":                          everyone,
 	} {
 		var s session
-		s.offer.Operators, s.chosen = all, all[:4]
+		s.plan.Offer.Operators, s.plan.Chosen = all, all[:4]
 		err := s.leaveOut(answer)
-		if got := namesOf(s.chosen); got != want || (err != nil) != (want == everyone) {
+		if got := namesOf(s.plan.Chosen); got != want || (err != nil) != (want == everyone) {
 			t.Errorf("%q leaves %s: %v", answer, got, err)
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/notify"
 	"holdfast/store/seats"
-	"holdfast/vault/guardian"
 	"holdfast/vault/jobs"
 )
 
@@ -28,45 +27,41 @@ type question struct {
 }
 
 func (s *session) openQuestions() []question {
-	open, isNew := []question{}, s.start == startNew
 	var times []string
 	for _, t := range waitingTimes {
 		if !s.given(t.flag) {
 			times = append(times, "--"+t.flag)
 		}
 	}
-	add := func(isOpen bool, id, flags string) {
-		takesDefault := s.onStore() && id != "notify" && id != "times" // with the mail server, that makes three questions
-		if isOpen && !takesDefault {
-			open = append(open, question{id, flags})
-		}
+	worded := map[setup.Question]question{
+		setup.AskOperators: {"operators", "--operator"},
+		setup.AskGuardians: {"guardians", "--guardian or --no-guardians"},
+		setup.AskKit:       {"kit", "--kit"},
+		setup.AskSchedule:  {"schedule", "--schedule or --no-schedule"},
+		setup.AskNotify:    {"notify", "--mail, --webhook, --exec or --no-notify"},
+		setup.AskTimes:     {"times", strings.Join(times, ", ")},
 	}
-	add(isNew && len(s.operators) == 0, "operators", "--operator")
-	add(isNew && len(s.guardians) == 0 && !s.noGuardians, "guardians", "--guardian or --no-guardians")
-	add(isNew && !s.given("kit"), "kit", "--kit")
-	add(s.needsJob() && !s.given("schedule") && !s.noSchedule, "schedule", "--schedule or --no-schedule")
-	notifyAnswered := s.tell.HasRoute() || s.noNotify
-	add(s.needsJob() && !notifyAnswered && !s.draft.Notify.Config().HasRoute(), "notify", "--mail, --webhook, --exec or --no-notify")
-	add(isNew && len(times) > 0, "times", strings.Join(times, ", "))
+	open := []question{}
+	for _, q := range s.plan.Questions() {
+		open = append(open, worded[q])
+	}
 	return open
 }
 
-func (s *session) puts(id string) bool {
-	return s.asks(slices.ContainsFunc(s.openQuestions(), func(q question) bool { return q.ID == id }))
-}
+func (s *session) puts(q setup.Question) bool { return s.asks(slices.Contains(s.plan.Questions(), q)) }
 
 // decide settles every question, or fails. It makes nothing.
-func (s *session) decide(ctx context.Context) error {
-	if err := cmp.Or(s.checkKits(), s.checkAdditions(), s.checkResumed()); err != nil {
+func (s *installer) decide(ctx context.Context) error {
+	if err := cmp.Or(s.checkKits(), s.checkAdditions(), s.refused(s.plan.CheckRestored())); err != nil {
 		return err
 	}
-	if s.start == startNew {
-		named := !s.puts("guardians") || s.threshold < 2 // or else the dialogue names them, and checks
-		if err := s.checkGuardians(); err != nil && named {
+	if s.plan.Start == setup.StartNew {
+		named := !s.puts(setup.AskGuardians) || s.plan.Threshold < 2 // or else the dialogue names them, and checks
+		if err := s.plan.CheckGuardians(); err != nil && named {
 			return exit.Usagef("--guardian: %w", err)
 		}
 	}
-	if s.start == startNew && !s.onStore() {
+	if s.plan.Start == setup.StartNew && !s.plan.OnStore() {
 		if err := s.survey(ctx); err != nil {
 			return err
 		}
@@ -74,22 +69,22 @@ func (s *session) decide(ctx context.Context) error {
 	if err := cmp.Or(s.checkTimes(), s.checkAnswerable()); err != nil {
 		return err
 	}
-	s.servers = setup.FindServers(ctx, s.sources)
-	s.hasSQL = s.offersSmallChunks() && s.sources.HasDatabase(ctx)
+	s.plan.Servers = setup.FindServers(ctx, s.plan.Sources)
+	s.plan.HasSQL = s.plan.OffersSmallChunks() && s.plan.Sources.HasDatabase(ctx)
 	if s.JSON {
 		s.findOldMachines(ctx)
 		s.Emit(s.planMessage())
 	}
 	steps := []func(context.Context) error{s.showExisting, s.settleSchedule, s.settleNotify}
-	if s.start == startNew {
+	if s.plan.Start == setup.StartNew {
 		steps = []func(context.Context) error{s.settleOperators, s.settleGuardians, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
 	}
-	if s.start == startNew && s.onStore() {
+	if s.plan.Start == setup.StartNew && s.plan.OnStore() {
 		steps = []func(context.Context) error{s.showStore, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
 	}
 	steps = append(steps, s.settleDumps)
-	if s.mayResume() { // the lost machine's settings may answer these
-		steps, s.deferred = steps[:1], steps[1:]
+	if s.lost.mayResume() { // the lost machine's settings may answer these
+		steps, s.lost.deferred = steps[:1], steps[1:]
 	}
 	for _, settle := range steps {
 		if err := settle(ctx); err != nil {
@@ -100,12 +95,12 @@ func (s *session) decide(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) checkAnswerable() error {
+func (s *installer) checkAnswerable() error {
 	var missing []string
 	for _, q := range s.openQuestions() {
 		missing = append(missing, q.Flags)
 	}
-	takesDefaults := s.yes || s.timers.Dry || s.reviewedFile != ""
+	takesDefaults := s.yes || s.timers.Dry || s.plan.ReviewedFile != ""
 	if len(missing) == 0 || takesDefaults || s.asks(true) {
 		return nil
 	}
@@ -114,17 +109,17 @@ func (s *session) checkAnswerable() error {
 }
 
 // checkAdditions finds out early whether holdfast.toml can take what the flags ask for.
-func (s *session) checkAdditions() (err error) {
-	d := s.draft
+func (s *installer) checkAdditions() (err error) {
+	d := s.plan.Draft
 	if have := unattended.RoutesOf(jobs.Setup{File: d.File, Notify: d.Notify}); len(have) > 0 {
-		if len(unattended.AddRoutes(have, s.tell.Routes(unattended.ShellFor(d.File)))) > len(have) {
+		if len(unattended.AddRoutes(have, s.plan.Tell.Routes(unattended.ShellFor(d.File)))) > len(have) {
 			return exit.WithHint(fmt.Errorf("%s says already who is told", d.File), exit.Usage, "leave out --mail, --webhook and --exec, or edit its [notify] table")
 		}
-	} else if s.tell.HasRoute() {
-		d, err = d.WithNotify(s.tell)
+	} else if s.plan.Tell.HasRoute() {
+		d, err = d.WithNotify(s.plan.Tell)
 	}
-	if err == nil && s.needsJob() {
-		_, err = d.WithJob(s.newJob())
+	if err == nil && s.plan.NeedsJob() {
+		_, err = d.WithJob(s.plan.NewJob())
 	}
 	if err != nil {
 		return s.badConfig(err)
@@ -132,30 +127,18 @@ func (s *session) checkAdditions() (err error) {
 	return nil
 }
 
-// checkResumed keeps an empty snapshot from becoming the newest of a vault whose files are not restored yet.
-func (s *session) checkResumed() error {
-	if s.start != startKit {
-		return nil
-	}
-	if path := s.sources.FirstEmpty(); path != "" {
-		return exit.WithHint(fmt.Errorf("%s holds no data, and a snapshot without it would become the vault's newest", path), exit.Usage,
-			"restore your files first: holdfast recover --phrase-file KIT --target DIR")
-	}
-	return nil
-}
-
-func (s *session) showExcluded() {
-	if len(s.unlisted.Exclude) > 0 {
+func (s *installer) showExcluded() {
+	if len(s.plan.Unlisted.Exclude) > 0 {
 		s.say("\nThe backups leave out holdfast's own keys and data:")
 	}
-	for _, path := range s.unlisted.Exclude {
+	for _, path := range s.plan.Unlisted.Exclude {
 		s.line("  %s", path)
 	}
 }
 
 // showExisting also names the flags that come too late.
-func (s *session) showExisting(context.Context) error {
-	s.say("Vault %s exists. Setup does only what is missing.", s.name)
+func (s *installer) showExisting(context.Context) error {
+	s.say("Vault %s exists. Setup does only what is missing.", s.plan.Name)
 	late := []string{"operator", "guardian", "threshold", "kit", "long-past", "keep-monthly", "keep-yearly"}
 	for _, t := range waitingTimes {
 		late = append(late, t.flag)
@@ -167,26 +150,26 @@ func (s *session) showExisting(context.Context) error {
 }
 
 func (s *session) settleOperators(ctx context.Context) error {
-	l, err := seats.Load(s.home.Dir)
-	offeredLocalStore := err == nil && l.Network() == s.offer.Network && l.Listen == ""
-	if offeredLocalStore && len(s.chosen) == seats.Count {
+	l, err := seats.Load(s.plan.Home.Dir)
+	offeredLocalStore := err == nil && l.Network() == s.plan.Offer.Network && l.Listen == ""
+	if offeredLocalStore && len(s.plan.Chosen) == seats.Count {
 		s.say("It is kept in this machine's store. %s", thisstore.PromiseOf(l, s.OutWords))
 		return nil
 	}
 	s.showOperators()
-	if err := s.checkEnough(len(s.chosen)); err != nil {
+	if err := s.refused(s.plan.CheckEnough()); err != nil {
 		return err
 	}
 	warned := s.patronText()
 	if warned != "" {
 		s.Warn("%s", warned)
 	}
-	if !s.puts("operators") {
-		s.say("Chosen: %s.", namesOf(s.chosen))
+	if !s.puts(setup.AskOperators) {
+		s.say("Chosen: %s.", namesOf(s.plan.Chosen))
 	} else if err := s.confirmOperators(ctx); err != nil {
 		return err
 	}
-	if err := s.checkEnough(len(s.chosen)); err != nil {
+	if err := s.refused(s.plan.CheckEnough()); err != nil {
 		return err
 	}
 	if text := s.patronText(); text != "" && text != warned {
@@ -196,42 +179,27 @@ func (s *session) settleOperators(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) checkGuardians() error {
-	if len(s.people) == 0 && s.threshold == 0 {
-		return nil
-	}
-	return guardian.Check(s.people, s.needed())
-}
-
-// needed is how many guardians must agree.
-func (s *session) needed() int {
-	if len(s.people) == 0 {
-		return s.threshold
-	}
-	return cmp.Or(s.threshold, guardian.Majority(len(s.people)))
-}
-
 func (s *session) settleGuardians(ctx context.Context) error {
-	if len(s.people) == 0 {
+	if len(s.plan.People) == 0 {
 		s.say("\nGuardians are people you trust. Together they can recover the vault, and a request to delete needs their approval. Without guardians:")
 		for _, text := range s.unguardedTexts() {
 			s.line("  - %s", text)
 		}
 	}
 	s.warnOfInvited()
-	for s.puts("guardians") {
+	for s.puts(setup.AskGuardians) {
 		var err error
-		if s.people, err = s.askGuardians(ctx); err != nil {
+		if s.plan.People, err = s.askGuardians(ctx); err != nil {
 			return err
 		}
-		if err = s.checkGuardians(); err == nil {
+		if err = s.plan.CheckGuardians(); err == nil {
 			break
 		}
 		s.say("That is not possible: %v. Start again.", err)
 	}
-	if len(s.people) > 0 {
-		s.say("\nAny %d of these %d guardians can recover the vault, and approve a deletion or a new operator. You have compared the words of those that you invited. Compare a key below only if it came as a file:", s.needed(), len(s.people))
-		for _, p := range s.people {
+	if len(s.plan.People) > 0 {
+		s.say("\nAny %d of these %d guardians can recover the vault, and approve a deletion or a new operator. You have compared the words of those that you invited. Compare a key below only if it came as a file:", s.plan.Needed(), len(s.plan.People))
+		for _, p := range s.plan.People {
 			s.line("  %-16s %s", p.Name, p.Key.String())
 		}
 	}
@@ -249,13 +217,13 @@ func typedPath(text string) string {
 }
 
 func (s *session) settleKit(ctx context.Context) error {
-	if !s.puts("kit") {
+	if !s.puts(setup.AskKit) {
 		if s.timers.Dry {
-			s.say("\nThe kit would be written to %s", s.kit)
+			s.say("\nThe kit would be written to %s", s.plan.KitFile)
 		}
 		return nil
 	}
-	if s.summarizes && s.checkNewKit(s.kit) == nil {
+	if s.summarizes && s.plan.CheckNewKit(s.plan.KitFile) == nil {
 		return nil
 	}
 	s.say("\nThe kit opens the vault on any machine. You will print it and delete its files.")
@@ -263,33 +231,33 @@ func (s *session) settleKit(ctx context.Context) error {
 }
 
 func (s *session) askKit(ctx context.Context) error {
-	err := s.ask(ctx, "Write it to", &s.kit, func(text string) error { return s.checkNewKit(typedPath(text)) })
-	s.kit = typedPath(s.kit)
+	err := s.ask(ctx, "Write it to", &s.plan.KitFile, func(text string) error { return s.plan.CheckNewKit(typedPath(text)) })
+	s.plan.KitFile = typedPath(s.plan.KitFile)
 	return err
 }
 
-func (s *session) settleSchedule(ctx context.Context) error {
+func (s *installer) settleSchedule(ctx context.Context) error {
 	if s.summarizes {
 		return nil
 	}
-	if s.puts("schedule") {
+	if s.puts(setup.AskSchedule) {
 		s.line("")
 		return s.askSchedule(ctx)
 	}
-	if s.timers.Dry && s.needsJob() && !s.noSchedule {
-		s.say("Backups would run %s.", s.schedule)
-	} else if s.onStore() && !s.brief && s.asks(s.needsJob() && !s.noSchedule) {
-		s.say("Backups will run %s; --schedule sets another time.", s.schedule)
+	if s.timers.Dry && s.plan.NeedsJob() && !s.plan.NoSchedule {
+		s.say("Backups would run %s.", s.plan.Schedule)
+	} else if s.plan.OnStore() && !s.brief && s.asks(s.plan.NeedsJob() && !s.plan.NoSchedule) {
+		s.say("Backups will run %s; --schedule sets another time.", s.plan.Schedule)
 	}
 	return nil
 }
 
 func (s *session) askSchedule(ctx context.Context) error {
-	return s.ask(ctx, "When is this machine on, to back up?", &s.schedule, checkSchedule)
+	return s.ask(ctx, "When is this machine on, to back up?", &s.plan.Schedule, checkSchedule)
 }
 
-func (s *session) settleNotify(ctx context.Context) error {
-	if !s.puts("notify") {
+func (s *installer) settleNotify(ctx context.Context) error {
+	if !s.puts(setup.AskNotify) {
 		return nil
 	}
 	prompt := "Who gets alarms? A mail address, a webhook URL, or Enter for no one"
@@ -299,24 +267,24 @@ func (s *session) settleNotify(ctx context.Context) error {
 	}
 	var answer string
 	err := s.ask(ctx, prompt, &answer, func(text string) error {
-		s.tell.Webhook, s.tell.Mail = "", nil
+		s.plan.Tell.Webhook, s.plan.Tell.Mail = "", nil
 		if strings.Contains(text, "://") {
-			s.tell.Webhook = text
+			s.plan.Tell.Webhook = text
 		} else if text != "" {
-			s.tell.Mail = []string{text}
+			s.plan.Tell.Mail = []string{text}
 		}
-		return s.tell.Check()
+		return s.plan.Tell.Check()
 	})
-	if err == nil && len(s.tell.Mail) > 0 && !s.given("smtp") {
+	if err == nil && len(s.plan.Tell.Mail) > 0 && !s.given("smtp") {
 		err = s.askMailServer(ctx)
 	}
 	return cmp.Or(err, s.checkAdditions())
 }
 
-func (s *session) askMailServer(ctx context.Context) error {
-	t := &s.tell
+func (s *installer) askMailServer(ctx context.Context) error {
+	t := &s.plan.Tell
 	err := s.ask(ctx, "The mail server", &t.SMTP, func(text string) error { return notify.Config{SMTP: text}.Check() })
-	if s.onStore() {
+	if s.plan.OnStore() {
 		s.say("If that server needs a login, give it with --smtp-user and --smtp-password-file.")
 		return err
 	}
@@ -340,7 +308,7 @@ func (s *session) settleTimes(ctx context.Context) error {
 	if s.summarizes {
 		return s.confirmSetup(ctx)
 	}
-	if s.puts("times") {
+	if s.puts(setup.AskTimes) {
 		return s.askTimes(ctx)
 	}
 	s.showTimes()

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
@@ -29,13 +28,10 @@ const (
 
 // report is what the steps have found and left.
 type report struct {
-	id      ident.CID
-	charter ledger.Charter
-	full    bool     // this machine may read and delete
-	saved   bool     // every job has a snapshot
-	idle    bool     // the timers are installed, and their scheduler does not run
-	broken  []string // the steps that have failed, apart from the backup
-	left    []todoJSON
+	saved  bool     // every job has a snapshot
+	idle   bool     // the timers are installed, and their scheduler does not run
+	broken []string // the steps that have failed, apart from the backup
+	left   []todoJSON
 }
 
 func (s *session) step(name string, st state, format string, args ...any) {
@@ -60,10 +56,10 @@ func (s *session) todo(kind, text string, items ...string) {
 
 // namedConfig returns holdfast.toml if it is not in its usual place.
 func (s *session) namedConfig() string {
-	if s.draft.File == filepath.Join(s.home.Dir, jobs.FileName) {
+	if s.plan.Draft.File == filepath.Join(s.plan.Home.Dir, jobs.FileName) {
 		return ""
 	}
-	return s.draft.File
+	return s.plan.Draft.File
 }
 
 // command returns a command line of this program that reads the same holdfast.toml.
@@ -75,11 +71,11 @@ func (s *session) command(words ...string) string {
 }
 
 // conclude prints the summary, also after a failure: the kit has to be printed in any case.
-func (s *session) conclude(err error) error {
+func (s *installer) conclude(err error) error {
 	s.left = append(s.papersLeft(), s.left...)
 	if err == nil && len(s.broken) > 0 {
 		verdict := "your files are backed up, but"
-		if len(s.jobNames) == 0 {
+		if len(s.plan.JobNames) == 0 {
 			verdict = "no job backs up this machine, and"
 		}
 		err = exit.WithHint(errors.New(verdict+" these steps have failed: "+strings.Join(s.broken, ", ")), exit.Attention,
@@ -88,13 +84,13 @@ func (s *session) conclude(err error) error {
 	err = cmp.Or(err, s.copyLacks)
 	if s.JSON {
 		s.Emit(endMessage{
-			Name: s.name, Vault: s.id.String(), Complete: err == nil, Saved: s.saved, Config: s.draft.File,
-			Jobs: prose.ListOf(s.jobNames), Todo: append([]todoJSON{}, s.left...),
+			Name: s.plan.Name, Vault: s.plan.ID.String(), Complete: err == nil, Saved: s.saved, Config: s.plan.Draft.File,
+			Jobs: prose.ListOf(s.plan.JobNames), Todo: append([]todoJSON{}, s.left...),
 		})
 		return err
 	}
 	if s.brief && s.saved {
-		s.say("The first snapshot of %s is saved.", prose.Some(s.sources.Paths))
+		s.say("The first snapshot of %s is saved.", prose.Some(s.plan.Sources.Paths))
 	} else {
 		s.line("")
 	}
@@ -128,28 +124,28 @@ func (s *session) showTodo(all []todoJSON) {
 
 // papersLeft says what to do with the kit and the cards, by the files that are there now. It asks no node.
 func (s *session) papersLeft() []todoJSON {
-	p, err := s.home.Load(s.writtenVault())
-	if err != nil || p.Vault != s.written.Vault {
+	p, err := s.plan.Home.Load(s.writtenVault())
+	if err != nil || p.Vault != s.plan.Written.Vault {
 		return nil
 	}
-	charter := s.charter
-	if !s.id.Defined() {
+	charter := s.plan.Charter
+	if !s.plan.ID.Defined() {
 		charter, _ = p.FirstCharter() // the vault was not opened, and that error is reported
 	}
 	return s.papersOf(charter)
 }
 
 func (s *session) papersOf(charter ledger.Charter) (all []todoJSON) {
-	if files := s.written.Files(); len(files) > 0 {
+	if files := s.plan.Written.Files(); len(files) > 0 {
 		what := "the kit"
-		if files[0] == paper.PagePath(s.written.File) {
+		if files[0] == paper.PagePath(s.plan.Written.File) {
 			what = "the kit's page"
 		}
 		all = append(all,
 			todoJSON{"print_kit", "Print " + what + ", and keep it in another building:", files[:1]},
 			todoJSON{"delete_kit", "Then remove these secret files with \"holdfast vault paper --printed\":", files})
 	}
-	if cards := s.written.Cards(s.name, charter); len(cards) > 0 {
+	if cards := s.plan.Written.Cards(s.plan.Name, charter); len(cards) > 0 {
 		all = append(all, todoJSON{"hand_out_cards", "Give each guardian their card, which says what to do:", cards})
 	}
 	return all

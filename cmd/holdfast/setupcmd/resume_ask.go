@@ -28,10 +28,10 @@ const (
 )
 
 // offerMachine shows what is open of the record's machine at an index. Only a person can accept any of it.
-func (s *session) offerMachine(ctx context.Context, index int, l resume.Lost) (err error) {
-	open := l.Open(s.settingsHere())
+func (s *resumer) offerMachine(ctx context.Context, index int, l resume.Lost) (err error) {
+	open := l.Open(s.plan.Successor().SettingsHere())
 	if !s.asks(true) { // setup is about to make jobs for the typed paths, which may be all that is open
-		open = slices.DeleteFunc(open, s.isAboutToBeMade)
+		open = slices.DeleteFunc(open, s.plan.Successor().IsAboutToBeMade)
 	}
 	if len(open) == 0 {
 		return nil
@@ -52,7 +52,7 @@ func (s *session) offerMachine(ctx context.Context, index int, l resume.Lost) (e
 			s.step(resumeStepName, stateSkipped, rehearsal)
 			return nil
 		}
-		if err := s.lostBook().Update(func(r *resume.Record) { r.Machines[index].Replaced = true }); err != nil {
+		if err := s.plan.Successor().Book().Update(func(r *resume.Record) { r.Machines[index].Replaced = true }); err != nil {
 			return err
 		}
 	}
@@ -64,21 +64,7 @@ func (s *session) offerMachine(ctx context.Context, index int, l resume.Lost) (e
 	return nil
 }
 
-// isAboutToBeMade reports whether the job and the routes that the flags describe do all that an item did.
-func (s *session) isAboutToBeMade(item resume.Item) bool {
-	planned := settings.Settings{Notify: settings.RoutesOf(s.tell)}
-	if s.needsJob() {
-		j := s.newJob()
-		keys := s.defaultKeys().With("paths", j.Paths...).With("exclude", j.Exclude...)
-		if j.IgnoreFile != "" {
-			keys = keys.With("ignore-file", j.IgnoreFile)
-		}
-		planned.Jobs = []settings.Job{{Keys: keys}}
-	}
-	return item.IsDoneBy(planned, s.answeredKeys()...)
-}
-
-func (s *session) introduce(l resume.Lost, open []resume.Item) {
+func (s *resumer) introduce(l resume.Lost, open []resume.Item) {
 	s.say("\nThe machine %s%s last stored something on %s. It had: %s.", l.Name(), prose.Mark(l.Revoked, ", which is revoked,"),
 		typed.FormatTime(l.Last), resume.Titles(open))
 	if l.Drafted {
@@ -88,7 +74,7 @@ func (s *session) introduce(l resume.Lost, open []resume.Item) {
 	}
 }
 
-func (s *session) showItem(item resume.Item) {
+func (s *resumer) showItem(item resume.Item) {
 	s.line("")
 	for _, line := range item.Lines() {
 		s.line("  %s", line)
@@ -96,18 +82,18 @@ func (s *session) showItem(item resume.Item) {
 }
 
 // showReviewed shows in a dry run what --resume would take over.
-func (s *session) showReviewed() {
-	items := slices.DeleteFunc(resume.ItemsOf(s.reviewed.Settings), func(item resume.Item) bool { return slices.Contains(s.decline, item.ID) })
+func (s *resumer) showReviewed() {
+	items := slices.DeleteFunc(resume.ItemsOf(s.reviewed.Settings), func(item resume.Item) bool { return slices.Contains(s.plan.Decline, item.ID) })
 	if len(items) == 0 {
 		return
 	}
-	s.say("\nTo be resumed from %s: %s.", s.reviewedFile, resume.Titles(items))
+	s.say("\nTo be resumed from %s: %s.", s.plan.ReviewedFile, resume.Titles(items))
 	for _, item := range items {
 		s.showItem(item)
 	}
 }
 
-func (s *session) offerItem(ctx context.Context, item resume.Item, drafted bool) error {
+func (s *resumer) offerItem(ctx context.Context, item resume.Item, drafted bool) error {
 	if item.Omitted > 0 {
 		return nil
 	}
@@ -124,7 +110,7 @@ func (s *session) offerItem(ctx context.Context, item resume.Item, drafted bool)
 		return err
 	case answer == answerNever:
 		s.step(resumeStepName, stateSkipped, "Declined: %s.", item.Title)
-		return s.finish(item.ID)
+		return s.plan.Successor().Finish(item.ID)
 	case answer != answerYes && answer != "y":
 		return nil
 	}
@@ -139,7 +125,7 @@ func (s *session) offerItem(ctx context.Context, item resume.Item, drafted bool)
 		j.Keys, err = s.askSecrets(ctx, j.Keys)
 		item.Jobs = []settings.Job{j}
 	} else {
-		item.Notify, err = s.askSecrets(ctx, s.withFlaggedRoutes(item.Notify))
+		item.Notify, err = s.askSecrets(ctx, s.plan.Successor().WithFlaggedRoutes(item.Notify))
 	}
 	if err != nil {
 		return err
@@ -148,7 +134,7 @@ func (s *session) offerItem(ctx context.Context, item resume.Item, drafted bool)
 }
 
 // askSecrets asks for the values of accepted keys that have not travelled, and for files with secrets that are gone.
-func (s *session) askSecrets(ctx context.Context, keys settings.Keys) (_ settings.Keys, err error) {
+func (s *resumer) askSecrets(ctx context.Context, keys settings.Keys) (_ settings.Keys, err error) {
 	for _, k := range keys {
 		var answer string
 		switch {
@@ -175,7 +161,7 @@ func (s *session) askSecrets(ctx context.Context, keys settings.Keys) (_ setting
 }
 
 // askWithheld reads a value without echo. It is empty if the owner leaves it for later.
-func (s *session) askWithheld(ctx context.Context, key string) (answer string, err error) {
+func (s *resumer) askWithheld(ctx context.Context, key string) (answer string, err error) {
 	isURL := key == "notify.webhook" || strings.HasPrefix(key, "notify.ping-")
 	for {
 		err = s.AskHidden(ctx, "Type it, "+answerNone+" to do without, or Enter for later", func(text string) error {

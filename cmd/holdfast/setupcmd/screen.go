@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/internal/visible"
@@ -16,12 +17,12 @@ import (
 
 // showsStoreOnTerminal reports whether a person watches the setup of this machine's own store.
 func (s *session) showsStoreOnTerminal() bool {
-	return s.onStore() && !s.JSON && cli.Terminal(s.Out)
+	return s.plan.OnStore() && !s.JSON && cli.Terminal(s.Out)
 }
 
 // fitsOneScreen reports whether this run is that person's first.
-func (s *session) fitsOneScreen() bool {
-	return s.showsStoreOnTerminal() && s.start == startNew && !s.startOver && !s.timers.Dry
+func (s *installer) fitsOneScreen() bool {
+	return s.showsStoreOnTerminal() && s.plan.Start == setup.StartNew && !s.plan.StartOver && !s.timers.Dry
 }
 
 // isRoutine reports whether the rules, the result or a next step say all that matters about a step.
@@ -42,7 +43,7 @@ func (s *session) showRulesBriefly() {
 	if past := s.longPast(); past.On() {
 		s.say("The vault also keeps %s. Deleted or changed files take space for that long.", backupsOf(past))
 	}
-	if len(s.people) == 0 {
+	if len(s.plan.People) == 0 {
 		s.say("Moving most of the store into a network needs guardians: people you trust.")
 	}
 }
@@ -55,7 +56,7 @@ func (s *session) showsCaption() bool {
 // backupCaption is shown while the first backup runs. That can take hours, and the kit must not wait for it.
 func (s *session) backupCaption(doing string) []string {
 	lines := []string{doing}
-	if files := s.written.Files(); len(files) > 0 {
+	if files := s.plan.Written.Files(); len(files) > 0 {
 		lines = append(lines, "Meanwhile, print your recovery kit: "+files[0])
 	}
 	return lines
@@ -83,7 +84,7 @@ func urgency(kind string) int {
 }
 
 // showNextSteps lists what is left, gravest first. The two steps for the kit are shown as one.
-func (s *session) showNextSteps() {
+func (s *installer) showNextSteps() {
 	steps := slices.DeleteFunc(slices.Clone(s.left), func(t todoJSON) bool {
 		comesWithSchedule := t.Kind == "run_drill" && slices.Contains(s.broken, "schedule")
 		return t.Kind == "delete_kit" || comesWithSchedule

@@ -17,7 +17,6 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/cmd/holdfast/vaultcmd"
-	"holdfast/internal/notify"
 	"holdfast/recovery/resume"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/local"
@@ -25,28 +24,17 @@ import (
 
 const defaultSchedule = "daily 03:30"
 
-// flags are the flags of setup. An answer to a question replaces its flag's default.
+// flags are the flags of setup that are no part of its setup.Request.
 type flags struct {
-	store                                   thisstore.Folders
-	name, kit, phrase, language, schedule   string
-	bootstrap, operators, guardians, revoke []string
-	exclude, leave, skip                    []string
-	smallChunks                             bool
-	ignoreFile                              string
-	threshold                               int
-	times                                   [len(waitingTimes)]string
-	strictLimit                             time.Duration
-	churn                                   bool // only for a gateway
-	pastFlags                               vaultcmd.LongPastFlags
-	offsite                                 offsiteFlags
-	from                                    fromcopy.Flags
-	pastPreset                              longpast.Rule // applies where pastFlags say nothing
-	tell                                    notify.Config
-	timers                                  unattended.Flags // with --dry-run
-	resumeFlags
-	mayMove, leaveHistory                      bool
-	yes, few, startOver                        bool
-	noGuardians, noSchedule, noNotify, noDumps bool
+	language                   string
+	bootstrap, revoke          []string
+	leave, skip                []string
+	pastFlags                  vaultcmd.LongPastFlags
+	pastPreset                 longpast.Rule // applies where pastFlags say nothing
+	offsite                    offsiteFlags
+	from                       fromcopy.Flags
+	timers                     unattended.Flags // with --dry-run
+	yes, mayMove, leaveHistory bool
 }
 
 // scheduleFlag is the text of a valid schedule.
@@ -66,6 +54,7 @@ func (f *scheduleFlag) Set(text string) error {
 // Command returns holdfast setup.
 func Command(a *cli.App) *cobra.Command {
 	var f flags
+	var request setup.Request
 	c := &cobra.Command{
 		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot", GroupID: cli.GroupMerchant,
 		Args: func(c *cobra.Command, paths []string) error {
@@ -91,12 +80,13 @@ func Command(a *cli.App) *cobra.Command {
 			"Exit code 8 means that the backup is saved, but another step has failed.",
 		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
-			s := &session{App: a, flags: f, cmd: c}
+			shared := &session{App: a, flags: f, cmd: c, plan: setup.Plan{Request: request}}
+			s := &installer{session: shared, lost: &resumer{session: shared}}
 			s.timers.Lingers = true // scheduleStep sees to it
 			return s.run(c.Context(), paths)
 		},
 	}
-	f.define(c)
+	f.define(c, &request)
 	return c
 }
 
@@ -108,78 +98,87 @@ func needsPaths(_ *cobra.Command, paths []string) error {
 	return exit.WithHint(errors.New("name the folders to back up: holdfast setup PATH"), exit.Usage, exit.Explain(errNowhere()).Hint)
 }
 
-func (f *flags) define(c *cobra.Command) {
+func (f *flags) define(c *cobra.Command, r *setup.Request) {
 	fl := c.Flags()
 	fl.BoolVar(&f.yes, "yes", false, "take the default for every question that no flag answers")
-	f.store.Flag(c, "start alone, and keep the backups in this `folder`; repeat for up to 4 disks")
-	fl.BoolVar(&f.startOver, "start-over", false, "the store's disks are dead: begin a new vault in --store, and keep the jobs")
-	fl.StringArrayVar(&f.exclude, "exclude", nil, "leave out this `pattern`: *.tmp anywhere, /srv/tmp from the root; can be repeated")
-	fl.StringVar(&f.ignoreFile, "ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
-	fl.StringVar(&f.name, "name", "", "name of the vault (default: after the first PATH, or the kit's)")
+	(*thisstore.Folders)(&r.Store).Flag(c, "start alone, and keep the backups in this `folder`; repeat for up to 4 disks")
+	fl.BoolVar(&r.StartOver, "start-over", false, "the store's disks are dead: begin a new vault in --store, and keep the jobs")
+	fl.StringArrayVar(&r.Exclude, "exclude", nil, "leave out this `pattern`: *.tmp anywhere, /srv/tmp from the root; can be repeated")
+	fl.StringVar(&r.IgnoreFile, "ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
+	fl.StringVar(&r.Name, "name", "", "name of the vault (default: after the first PATH, or the kit's)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file with one address per line")
-	f.defineVault(c)
-	f.defineTimes(fl)
+	f.defineVault(c, r)
+	f.defineTimes(fl, r)
 	f.offsite.define(fl)
 	f.defineFromOffsite(fl)
 	fl.BoolVar(&f.mayMove, moveFlag, false, "if the vault will never take backups again: back up into a new one, and then carry the history there")
 	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+" or --"+moveFlag+": ")
-	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
+	fl.StringVar(&r.Phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
-	f.defineResume(fl)
+	defineResume(fl, r)
 	fl.Lookup("as-of").Usage = "offer the lost machine's settings of this `time`, such as 3d; with --" + fromOffsiteFlag + ", leave out all later uploads"
-	fl.BoolVar(&f.noDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")
-	fl.BoolVar(&f.smallChunks, setup.SmallChunksKey, false, "have the jobs send only what has changed in databases; in a store of your own they do so anyway")
-	f.schedule = defaultSchedule
-	fl.Var((*scheduleFlag)(&f.schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
-	fl.BoolVar(&f.noSchedule, "no-schedule", false, "install no timer: another program starts the backups")
+	fl.BoolVar(&r.NoDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")
+	fl.BoolVar(&r.SmallChunks, setup.SmallChunksKey, false, "have the jobs send only what has changed in databases; in a store of your own they do so anyway")
+	r.Schedule = defaultSchedule
+	fl.Var((*scheduleFlag)(&r.Schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
+	fl.BoolVar(&r.NoSchedule, "no-schedule", false, "install no timer: another program starts the backups")
 	f.timers.Add(c, unattended.Schedulers)
 	fl.Lookup("dry-run").Usage = "only show where the data would go, the waiting times and the defaults"
-	unattended.RouteFlags(c, &f.tell)
-	fl.BoolVar(&f.noNotify, "no-notify", false, "tell no one when a backup fails")
+	unattended.RouteFlags(c, &r.Tell)
+	fl.BoolVar(&r.NoNotify, "no-notify", false, "tell no one when a backup fails")
 	jobcmd.ConfigFlag(c)
 }
 
 // defineVault adds the flags about a new vault that setup and vault move share.
-func (f *flags) defineVault(c *cobra.Command) {
+func (f *flags) defineVault(c *cobra.Command, r *setup.Request) {
 	fl := c.Flags()
-	fl.StringArrayVar(&f.operators, "operator", nil, "an operator to store with, by name or fingerprint; repeat for each (default: all)")
-	fl.BoolVar(&f.few, "allow-few-operators", false, "create the vault even with fewer than 4 operators")
-	fl.StringSliceVar(&f.guardians, "guardian", nil, guarding.NameHelp+"; repeat for each guardian, at least twice")
-	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
-	fl.BoolVar(&f.noGuardians, "no-guardians", false, "create the vault without guardians")
-	fl.StringVar(&f.kit, "kit", "", "where to write the kit (default: the folder kit in holdfast's home folder)")
+	fl.StringArrayVar(&r.Operators, "operator", nil, "an operator to store with, by name or fingerprint; repeat for each (default: all)")
+	fl.BoolVar(&r.AllowFew, "allow-few-operators", false, "create the vault even with fewer than 4 operators")
+	fl.StringSliceVar(&r.Guardians, "guardian", nil, guarding.NameHelp+"; repeat for each guardian, at least twice")
+	fl.IntVar(&r.Threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
+	fl.BoolVar(&r.NoGuardians, "no-guardians", false, "create the vault without guardians")
+	fl.StringVar(&r.KitFile, "kit", "", "where to write the kit (default: the folder kit in holdfast's home folder)")
 	guarding.LanguageFlag(c, &f.language)
 }
 
-// session is one run of setup.
+// session is what setup, vault move and a gateway's first start share: the plan, the terminal, the questions about a
+// new vault, and the steps that make it.
 type session struct {
 	*cli.App
 	flags
-	cmd *cobra.Command
-	plan
+	cmd  *cobra.Command
+	plan setup.Plan
 	report
-	resumption
 
+	moving     *mover            // nil unless setup has begun a move that has yet to switch
 	summarizes bool              // a person has confirmed the operators, so one summary settles most other questions
 	brief      bool              // see fitsOneScreen
 	typedKey   fromcopy.TypedKey // of --from-offsite
-	copyLacks  error             // see mover.errUnfinished
 }
+
+// installer is one run of holdfast setup.
+type installer struct {
+	*session
+	lost      *resumer
+	copyLacks error // see mover.errUnfinished
+}
+
+func (s *session) folders() thisstore.Folders { return s.plan.Store }
 
 func (s *session) given(flag string) bool { return s.cmd.Flags().Changed(flag) }
 
 func (s *session) now() time.Time { return s.Options().WithDefaults().Now() }
 
 func (s *session) lock(ctx context.Context) (unlock func(), err error) {
-	if unlock, err = setup.Lock(ctx, s.home); errors.Is(err, local.ErrBusy) {
+	if unlock, err = setup.Lock(ctx, s.plan.Home); errors.Is(err, local.ErrBusy) {
 		err = exit.WithHint(errors.New("another holdfast setup is running on this machine"), exit.Busy, "wait until it has finished")
 	}
 	return unlock, err
 }
 
-func (s *session) run(ctx context.Context, paths []string) error {
-	s.recalls = true
-	if err := s.readResumeFlags(); err != nil {
+func (s *installer) run(ctx context.Context, paths []string) error {
+	s.plan.Recalls = true
+	if err := s.lost.readResumeFlags(); err != nil {
 		return err
 	}
 	if done, err := s.startFromCopy(ctx, paths); done || err != nil {
@@ -194,7 +193,7 @@ func (s *session) run(ctx context.Context, paths []string) error {
 	if err := s.findVault(ctx); err != nil {
 		return err
 	}
-	if s.start == startNew && !s.startOver && len(paths) == 0 {
+	if s.plan.Start == setup.StartNew && !s.plan.StartOver && len(paths) == 0 {
 		return needsPaths(s.cmd, paths)
 	}
 	s.brief = s.fitsOneScreen()
@@ -202,7 +201,7 @@ func (s *session) run(ctx context.Context, paths []string) error {
 		return err
 	}
 	if s.timers.Dry {
-		s.showReviewed()
+		s.lost.showReviewed()
 		unattended.SayDry(s.App)
 		return nil
 	}
@@ -211,17 +210,17 @@ func (s *session) run(ctx context.Context, paths []string) error {
 		return err
 	}
 	defer unlock()
-	if !s.noSchedule {
+	if !s.plan.NoSchedule {
 		unattended.FollowProgram(ctx, s.App)
 	}
-	wanted := slices.Clone(s.chosen)
+	wanted := slices.Clone(s.plan.Chosen)
 	if err := s.vaultStep(ctx); err != nil {
 		return err
 	}
 	s.noteMissed(wanted)
 	s.tellGuardians(ctx)
 	err = s.laterSteps(ctx)
-	s.nameNotResumed()
+	s.lost.nameNotResumed()
 	if ctx.Err() != nil {
 		err = exit.InterruptedError{Err: exit.WithHint(ctx.Err(), exit.Interrupted, "the vault exists; run the same command again, and it does what is missing")}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // scheduled ends the step for a job that has its timer. A user's systemd runs it after a logout only with lingering.
-func (s *session) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, st state) {
+func (s *installer) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, st state) {
 	t, _ := book.State(j.Name, s.Clock())
 	ofUser := t.User && timer.Scheduler(t.Scheduler) == timer.Systemd
 	if ofUser {
@@ -23,7 +23,7 @@ func (s *session) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, st 
 			return
 		}
 	}
-	for _, trouble := range timeralarm.Find(ctx, s.home.Dir) {
+	for _, trouble := range timeralarm.Find(ctx, s.plan.Home.Dir) {
 		if !slices.Contains(trouble.Jobs, j.Name) || trouble.Fault == timer.NoLingering {
 			continue
 		}
@@ -40,7 +40,7 @@ func (s *session) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, st 
 }
 
 // cannotLinger names the one command that is missing: the timers are installed and enabled.
-func (s *session) cannotLinger(ctx context.Context, why error) {
+func (s *installer) cannotLinger(ctx context.Context, why error) {
 	verdict := "Backups stop when you log out"
 	if timer.UserSystemdIsOff(ctx) {
 		verdict, s.idle = "Backups do NOT start yet", true
@@ -51,7 +51,7 @@ func (s *session) cannotLinger(ctx context.Context, why error) {
 }
 
 // todoOnce is todo for a step that each job repeats.
-func (s *session) todoOnce(kind, text string, items ...string) {
+func (s *installer) todoOnce(kind, text string, items ...string) {
 	if !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == kind }) {
 		s.todo(kind, text, items...)
 	}
@@ -59,7 +59,7 @@ func (s *session) todoOnce(kind, text string, items ...string) {
 
 // asScheduled runs a step as the timer will, or as it is if there is to be no timer.
 func (s *session) asScheduled(try func() error) error {
-	if s.noSchedule {
+	if s.plan.NoSchedule {
 		return try()
 	}
 	return unattended.AsTimer(try)

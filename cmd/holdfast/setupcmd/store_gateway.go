@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/app/move"
+	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
@@ -25,23 +26,23 @@ import (
 	"holdfast/vault/replica"
 )
 
-// gatewayVault is the name of the vault that serve s3 --store makes.
-const gatewayVault = "store"
-
 // offsiteTime is how long a start waits for the provider of an off-site copy.
 const offsiteTime = time.Minute
 
 // churnTimes are the waiting times of --churn.
-var churnTimes = map[int]string{retention: "0", trash: "10min", expiry: "2h"}
+var churnTimes = map[int]string{setup.Retention: "0", setup.Trash: "10min", setup.Expiry: "2h"}
 
 // GatewayVault gives the machine a vault in a store, as setup --yes does, but no job and no service.
-type GatewayVault struct{ s *session }
+type GatewayVault struct{ s gatewayStart }
+
+// gatewayStart is the part of setup that a gateway runs.
+type gatewayStart struct{ *session }
 
 // NewGatewayVault returns one with setup's defaults.
 func NewGatewayVault() GatewayVault {
-	s := &session{cmd: &cobra.Command{}}
-	s.define(s.cmd)
-	s.cmd.Flags().BoolVar(&s.churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, the long past and the alarm for losses")
+	s := gatewayStart{&session{cmd: &cobra.Command{}}}
+	s.define(s.cmd, &s.plan.Request)
+	s.cmd.Flags().BoolVar(&s.plan.Churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, the long past and the alarm for losses")
 	s.cmd.Flags().BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
 	s.cmd.Flags().BoolVar(&s.offsite.further, destination.FurtherFlag, false, "begin a further vault although the off-site copy holds an earlier one")
 	return GatewayVault{s}
@@ -66,8 +67,8 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 		defer a.Divert()()
 	}
 	s := g.s
-	s.App, s.store, s.words = a, folders, words
-	s.yes, s.noSchedule = true, true
+	s.App, s.plan.Store, s.plan.Words = a, folders, words
+	s.yes, s.plan.NoSchedule = true, true
 	s.presetChurn()
 	if err := folders.PrepareVolume(a); err != nil {
 		return false, err
@@ -75,14 +76,14 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 	if err := s.read(ctx, nil); err != nil {
 		return false, err
 	}
-	if move.IsFilling(s.home) {
+	if move.IsFilling(s.plan.Home) {
 		return false, exit.WithHint(errors.New("the store is not yet filled from the off-site copy, so nothing is served"), exit.Usage,
 			"let holdfast vault move --from-offsite finish; if it was interrupted, run it again")
 	}
 	if err := s.findVault(ctx); err != nil {
 		return false, err
 	}
-	if s.start == startExisting {
+	if s.plan.Start == setup.StartExisting {
 		err = s.recallGatewayVault(ctx)
 	} else {
 		err = s.makeGatewayVault(ctx)
@@ -100,36 +101,36 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 }
 
 // checkNewCopy goes by the vault, because a start may leave out the --churn with which that was made.
-func (s *session) checkNewCopy() error {
-	if s.offsite.address == "" || s.charter.Retention > 0 {
+func (s gatewayStart) checkNewCopy() error {
+	if s.offsite.address == "" || s.plan.Charter.Retention > 0 {
 		return nil
 	}
-	p, err := s.home.Load(s.name)
+	p, err := s.plan.Home.Load(s.plan.Name)
 	if err != nil {
 		return err
 	}
-	known, _ := destination.Open(s.home, p).List() // a copy whose record cannot be read is added anew
+	known, _ := destination.Open(s.plan.Home, p).List() // a copy whose record cannot be read is added anew
 	return s.offsite.check(!s.offsite.isAmong(known))
 }
 
 // addGatewayCopy leaves the copying to the gateway. A provider that is away does not keep it from serving.
 //
 // A copy that a gateway was started with is an alarm until it is added, and each run tries again.
-func (s *session) addGatewayCopy(ctx context.Context) error {
+func (s gatewayStart) addGatewayCopy(ctx context.Context) error {
 	if s.offsite.address == "" {
 		return nil
 	}
-	p, err := s.home.Load(s.name)
+	p, err := s.plan.Home.Load(s.plan.Name)
 	if err != nil {
 		return err
 	}
-	book := destination.Open(s.home, p)
+	book := destination.Open(s.plan.Home, p)
 	if err := s.askForCopy(book); err != nil {
 		s.Warn("the request for an off-site copy cannot be saved: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, offsiteTime)
 	defer cancel()
-	if err = s.offsite.destination().VetAsked(ctx, s.App, s.home, p); err == nil {
+	if err = s.offsite.destination().VetAsked(ctx, s.App, s.plan.Home, p); err == nil {
 		o := s.offsite.options()
 		o.NoCopy = true
 		err = s.addCopy(ctx, o)
@@ -149,7 +150,7 @@ func (f offsiteFlags) destination() fromcopy.Destination {
 
 // askForCopy notes the copy before it is tried, so that no crash and no start without the flag forgets it.
 // A restart does not end the alarm about an earlier vault.
-func (s *session) askForCopy(book destination.Book) error {
+func (s gatewayStart) askForCopy(book destination.Book) error {
 	if known, _ := book.List(); s.offsite.isAmong(known) {
 		return nil
 	}
@@ -161,7 +162,7 @@ func (s *session) askForCopy(book destination.Book) error {
 	return book.Ask(asked)
 }
 
-func (s *session) askedCopy() destination.Asked {
+func (s gatewayStart) askedCopy() destination.Asked {
 	f := s.offsite
 	asked := destination.Asked{Address: f.destination().Address, Line: f.line, NoLocks: f.noLocks, Further: f.further, Since: s.Clock()}
 	asked.WayBack = "holdfast vault move --from-offsite " + shell.Quote(f.address)
@@ -169,7 +170,7 @@ func (s *session) askedCopy() destination.Asked {
 		asked.KeyFile = f.keyFile
 		asked.WayBack += " --key-file " + shell.Quote(f.keyFile)
 	}
-	for _, folder := range s.store {
+	for _, folder := range s.plan.Store {
 		asked.WayBack += " --store " + shell.Quote(cli.Absolute(folder))
 	}
 	asked.WayBack += " --yes --phrase-file - < KIT"
@@ -179,13 +180,13 @@ func (s *session) askedCopy() destination.Asked {
 // checkFirstStart comes before anything is made. A destination that cannot be asked is asked again before its copy is added.
 //
 // SPEC: A first start refuses if its destination holds a vault already.
-func (s *session) checkFirstStart(ctx context.Context) error {
+func (s gatewayStart) checkFirstStart(ctx context.Context) error {
 	if s.offsite.address == "" {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, offsiteTime/2)
 	defer cancel()
-	switch err := s.offsite.destination().CheckEarlier(limited, s.App, s.home, ident.CID{}); {
+	switch err := s.offsite.destination().CheckEarlier(limited, s.App, s.plan.Home, ident.CID{}); {
 	case err == nil || ctx.Err() != nil:
 	case !errors.Is(err, fromcopy.ErrEarlier):
 		s.Warn("the buckets begin empty, and it is not known yet whether the off-site copy holds an earlier vault: %v", err)
@@ -198,21 +199,21 @@ func (s *session) checkFirstStart(ctx context.Context) error {
 }
 
 // presetChurn changes the defaults. A flag for the trash or the expiry still decides.
-func (s *session) presetChurn() {
-	if !s.churn {
+func (s gatewayStart) presetChurn() {
+	if !s.plan.Churn {
 		return
 	}
 	s.pastPreset = longpast.Rule{}
 	for i, text := range churnTimes {
 		if !s.given(waitingTimes[i].flag) {
-			s.times[i] = text
+			s.plan.Times[i] = text
 		}
 	}
 }
 
-func (s *session) makeGatewayVault(ctx context.Context) error {
-	if s.start == startNew {
-		if s.churn && s.span(retention) > 0 { // the vault would lose the long past, and not be one that churns
+func (s gatewayStart) makeGatewayVault(ctx context.Context) error {
+	if s.plan.Start == setup.StartNew {
+		if s.plan.Churn && s.plan.Span(setup.Retention) > 0 { // the vault would lose the long past, and not be one that churns
 			return exit.Usagef("--churn and --retention exclude each other")
 		}
 		if err := s.checkTimes(); err != nil {
@@ -221,7 +222,7 @@ func (s *session) makeGatewayVault(ctx context.Context) error {
 		if err := s.checkFirstStart(ctx); err != nil {
 			return err
 		}
-		if err := cmp.Or(s.checkNewKit(s.kit), s.showStore(ctx), s.settleTimes(ctx)); err != nil {
+		if err := cmp.Or(s.plan.CheckNewKit(s.plan.KitFile), s.showStore(ctx), s.settleTimes(ctx)); err != nil {
 			return err
 		}
 		s.say("%s", s.spaceText())
@@ -231,8 +232,8 @@ func (s *session) makeGatewayVault(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
-	if s.churn && s.start == startNew {
-		if err := s.store.ApplyForChurn(ctx, s.App); err != nil {
+	if s.plan.Churn && s.plan.Start == setup.StartNew {
+		if err := s.folders().ApplyForChurn(ctx, s.App); err != nil {
 			return err
 		}
 	}
@@ -243,25 +244,25 @@ func (s *session) makeGatewayVault(ctx context.Context) error {
 }
 
 // recallGatewayVault is all that a later start does. It asks no node, so that the gateway starts also without them.
-func (s *session) recallGatewayVault(ctx context.Context) error {
-	p, err := s.home.Load(s.name)
+func (s gatewayStart) recallGatewayVault(ctx context.Context) error {
+	p, err := s.plan.Home.Load(s.plan.Name)
 	if err != nil {
 		return err
 	}
-	if s.charter, err = p.FirstCharter(); err != nil {
+	if s.plan.Charter, err = p.FirstCharter(); err != nil {
 		return err
 	}
-	if known, err := replica.Cached(s.home, s.name); err == nil { // the cache may have been emptied
-		s.charter = known.Chain().Current()
+	if known, err := replica.Cached(s.plan.Home, s.plan.Name); err == nil { // the cache may have been emptied
+		s.plan.Charter = known.Chain().Current()
 	}
-	s.warnOfLateTimes(s.charter)
-	isMoved := move.SourceOf(s.home, p.Vault).Vault.Defined()
-	if isMoved && s.churn && s.charter.Retention == 0 && !thisstore.EndsUploads(s.home) { // the move has made a plain store
-		if err := s.store.ApplyForChurn(ctx, s.App); err != nil {
+	s.warnOfLateTimes(s.plan.Charter)
+	isMoved := move.SourceOf(s.plan.Home, p.Vault).Vault.Defined()
+	if isMoved && s.plan.Churn && s.plan.Charter.Retention == 0 && !thisstore.EndsUploads(s.plan.Home) { // the move has made a plain store
+		if err := s.folders().ApplyForChurn(ctx, s.App); err != nil {
 			s.Warn("the store frees space more slowly than --churn promises: %v", err)
 		}
 	}
-	if kit := keptkit.Find(s.home, p.Vault); len(kit.Files) > 0 {
+	if kit := keptkit.Find(s.plan.Home, p.Vault); len(kit.Files) > 0 {
 		if isMoved {
 			s.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data, but keep it as long as the old off-site copy exists")
 		}
@@ -271,9 +272,9 @@ func (s *session) recallGatewayVault(ctx context.Context) error {
 }
 
 // churns reports whether --churn was given for a vault that has no retention, which is the mark of such a vault.
-func (s *session) churns() bool {
-	if s.churn && s.charter.Retention > 0 {
-		s.Warn("vault %s has a retention, so there is no effect from --churn; data that churns needs a store of its own", s.name)
+func (s gatewayStart) churns() bool {
+	if s.plan.Churn && s.plan.Charter.Retention > 0 {
+		s.Warn("vault %s has a retention, so there is no effect from --churn; data that churns needs a store of its own", s.plan.Name)
 	}
-	return s.churn && s.charter.Retention == 0
+	return s.plan.Churn && s.plan.Charter.Retention == 0
 }

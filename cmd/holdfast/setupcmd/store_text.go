@@ -24,36 +24,36 @@ type storeFolderJSON struct {
 }
 
 func (s *session) storeJSON() (all []storeFolderJSON) {
-	for _, f := range s.own.Folders {
-		all = append(all, storeFolderJSON{f.Path, f.Disk, len(s.own.In(f))})
+	for _, f := range s.plan.Own.Folders {
+		all = append(all, storeFolderJSON{f.Path, f.Disk, len(s.plan.Own.In(f))})
 	}
 	return all
 }
 
 // showStore says beforehand what a store protects from, and what a dead disk will take.
 func (s *session) showStore(context.Context) error {
-	if s.givesUp() {
+	if s.plan.GivesUp() {
 		s.showStartOver()
 	}
 	s.showDisks()
-	for _, f := range s.own.Folders {
+	for _, f := range s.plan.Own.Folders {
 		if mounts.IsVolatile(f.Path) {
 			s.Warn("%s is in memory or inside a container, so the data will not last; use a disk or a volume", f.Path)
 		}
 	}
-	if home := cli.Absolute(s.home.Dir); mounts.IsVolatile(home) {
+	if home := cli.Absolute(s.plan.Home.Dir); mounts.IsVolatile(home) {
 		s.Warn("the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
 	}
-	if len(s.people) == 0 && !s.brief {
+	if len(s.plan.People) == 0 && !s.brief {
 		s.say("To survive the loss of this machine, add an off-site copy later, or move the vault into a network.")
 	}
 	return nil
 }
 
 func (s *session) showDisks() {
-	if s.brief && s.own.New && len(s.own.Folders) == 1 {
+	if s.brief && s.plan.Own.New && len(s.plan.Own.Folders) == 1 {
 		s.say("Your data will be kept in %s, encrypted and at twice its size. "+
-			"It survives mistakes and bad sectors, but not the loss of that disk.", s.own.Folders[0].Path)
+			"It survives mistakes and bad sectors, but not the loss of that disk.", s.plan.Own.Folders[0].Path)
 		return
 	}
 	s.say("Your data will be kept on this machine, encrypted and at twice its size, in:")
@@ -61,7 +61,7 @@ func (s *session) showDisks() {
 		share := s.OutWords(fmt.Sprintf("%-7s", prose.Plural(f.Seats, "seat")), fmt.Sprintf("%-9s", thisstore.Share(f.Seats)))
 		s.line("  disk %d  %s  %s", f.Disk, share, f.Path)
 	}
-	s.say("%s", thisstore.PromiseOf(s.own.Layout, s.OutWords))
+	s.say("%s", thisstore.PromiseOf(s.plan.Own.Layout, s.OutWords))
 }
 
 const threeWays = `There are three ways to start:
@@ -78,10 +78,10 @@ func errNowhere() error {
 
 // offerWays lets a person on an empty machine choose how to start. Starting alone goes on at once.
 func (s *session) offerWays(ctx context.Context) error {
-	names, _ := s.home.Names() // findVault reports that
-	_, noNetwork := pass.Open(s.home.Dir)
-	isEmpty := len(names) == 0 && errors.Is(noNetwork, pass.ErrNone) && setup.LastKit(s.home).Kit == nil
-	hasChosen := len(s.store)+len(s.bootstrap) > 0 || s.phrase != ""
+	names, _ := s.plan.Home.Names() // findVault reports that
+	_, noNetwork := pass.Open(s.plan.Home.Dir)
+	isEmpty := len(names) == 0 && errors.Is(noNetwork, pass.ErrNone) && setup.LastKit(s.plan.Home).Kit == nil
+	hasChosen := len(s.plan.Store)+len(s.bootstrap) > 0 || s.plan.Phrase != ""
 	if !s.asks(isEmpty && !hasChosen) {
 		return nil
 	}
@@ -98,6 +98,6 @@ func (s *session) offerWays(ctx context.Context) error {
 	if err != nil || folder == "" {
 		return cmp.Or(err, errNowhere())
 	}
-	s.store = thisstore.Folders{typedPath(folder)}
+	s.plan.Store = thisstore.Folders{typedPath(folder)}
 	return nil
 }

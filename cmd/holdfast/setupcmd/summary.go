@@ -62,12 +62,12 @@ func (s *session) showSummary(items []summaryItem) {
 // confirmSetup is setup's last question about a new vault.
 func (s *session) confirmSetup(ctx context.Context) error {
 	items := []summaryItem{s.kitItem()}
-	if s.needsJob() && !s.noSchedule {
+	if s.plan.NeedsJob() && !s.plan.NoSchedule {
 		items = append(items, s.scheduleItem())
 	}
 	items = append(items, s.longPastItem(), s.timesItem())
-	hasDatabase := s.hasSQL || len(s.servers) > 0
-	if hasDatabase && s.offersSmallChunks() {
+	hasDatabase := s.plan.HasSQL || len(s.plan.Servers) > 0
+	if hasDatabase && s.plan.OffersSmallChunks() {
 		items = append(items, s.smallChunksItem())
 	}
 	s.say("\nThis is what setup will make:")
@@ -94,13 +94,13 @@ func (m *mover) confirmMove(ctx context.Context, old ledger.Charter, limit time.
 
 func (s *session) kitItem() summaryItem {
 	return summaryItem{change: s.askKit, describe: func() (string, []string) {
-		return "The kit opens the vault on any machine. You will print it from this file:", []string{s.kit}
+		return "The kit opens the vault on any machine. You will print it from this file:", []string{s.plan.KitFile}
 	}}
 }
 
 func (s *session) scheduleItem() summaryItem {
 	return summaryItem{change: s.askSchedule, describe: func() (string, []string) {
-		return "Backups run " + s.schedule + ". This machine should be on then.", nil
+		return "Backups run " + s.plan.Schedule + ". This machine should be on then.", nil
 	}}
 }
 
@@ -139,34 +139,34 @@ func (s *session) timesItem() summaryItem {
 
 func (s *session) smallChunksItem() summaryItem {
 	describe := func() (string, []string) {
-		if s.smallChunks {
+		if s.plan.SmallChunks {
 			return "Small chunks are on. " + setup.SmallChunksOffer, nil
 		}
 		return "Small chunks are off. " + setup.SmallChunksOffer, nil
 	}
 	return summaryItem{describe: describe, change: func(ctx context.Context) (err error) {
-		s.smallChunks, err = s.confirm(ctx, "Use small chunks?")
+		s.plan.SmallChunks, err = s.confirm(ctx, "Use small chunks?")
 		return err
 	}}
 }
 
 func (m *mover) guardiansItem(old ledger.Charter) summaryItem {
 	describe := func() (text string, rows []string) {
-		if len(m.people) == 0 {
+		if len(m.plan.People) == 0 {
 			for _, risk := range m.unguardedTexts() {
 				rows = append(rows, "- "+risk)
 			}
 			return "It has no guardians: people you trust, who could recover it together. So:", rows
 		}
-		for _, p := range m.people {
+		for _, p := range m.plan.People {
 			rows = append(rows, fmt.Sprintf("%-16s %s%s", visible.Name(p.Name), p.Key.Short(), prose.Mark(isNewTo(old)(p), "  "+newMark)))
 		}
 		return fmt.Sprintf("Any %d of these %d guardians can recover it, and approve a deletion%s:",
-			m.session.needed(), len(m.people), prose.Mark(m.guardsOperators(old), " or a new operator")), rows
+			m.plan.Needed(), len(m.plan.People), prose.Mark(m.guardsOperators(old), " or a new operator")), rows
 	}
 	return summaryItem{describe: describe, change: func(ctx context.Context) error {
-		m.people, m.guardians, m.noGuardians = nil, nil, false
-		m.threshold = 0 // the old one's if they are kept, and otherwise a majority
+		m.plan.People, m.plan.Guardians, m.plan.NoGuardians = nil, nil, false
+		m.plan.Threshold = 0 // the old one's if they are kept, and otherwise a majority
 		return m.keepGuardians(ctx, old)
 	}}
 }

@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
-	"holdfast/vault"
 	"holdfast/vault/deletion/longpast"
 )
 
@@ -26,44 +25,33 @@ type waitingTime struct {
 	within       vaultcmd.TimeRange
 }
 
-// The indexes of waitingTimes.
-const (
-	retention = iota
-	cooling
-	trash
-	expiry
-)
-
 var waitingTimes = [...]waitingTime{
-	retention: {
+	setup.Retention: {
 		"retention", "30d", "no snapshot can be deleted before this age", "no backup can be deleted before it is this old",
 		vaultcmd.TimeRange{Most: ledger.MostRetention},
 	},
-	cooling: {
+	setup.Cooling: {
 		"cooling-off", "14d", "a request to delete waits this long, and can be stopped", "a deletion waits this long, so that you can stop it",
 		vaultcmd.TimeRange{Least: ledger.LeastCooling, Most: ledger.MostCooling},
 	},
-	trash: {
+	setup.Trash: {
 		"trash", "7d", "a deleted snapshot can be brought back from the trash", "a deleted backup can be brought back for this long",
 		vaultcmd.TimeRange{Most: ledger.MostTrash},
 	},
-	expiry: {
+	setup.Expiry: {
 		"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", "older backups are thinned out automatically; 0: never",
 		vaultcmd.TimeRange{Most: ledger.MostRetention},
 	},
 }
 
-// newerSnapshots is how many newer snapshots routine expiry leaves.
-const newerSnapshots = 7
-
 // defineTimes adds the flags for the rules that a new vault fixes.
-func (f *flags) defineTimes(fl *pflag.FlagSet) {
+func (f *flags) defineTimes(fl *pflag.FlagSet, r *setup.Request) {
 	for i, t := range waitingTimes {
-		cli.TermFlag(fl, &f.times[i], t.flag, t.preset, t.meaning)
+		cli.TermFlag(fl, &r.Times[i], t.flag, t.preset, t.meaning)
 	}
 	f.pastPreset = longpast.Default()
 	f.pastFlags.Define(fl, "on")
-	fl.Var((*strictLimit)(&f.strictLimit), "strict-holds", "allow compliance locks and strict holds that end up to this far ahead, such as 10y")
+	fl.Var((*strictLimit)(&r.StrictLimit), "strict-holds", "allow compliance locks and strict holds that end up to this far ahead, such as 10y")
 }
 
 // strictLimit is how far ahead a strict hold may end.
@@ -84,50 +72,32 @@ func (l *strictLimit) Set(text string) error {
 // checkTime refuses a value that a new vault cannot have. The lower bound applies once it is known that a vault will be
 // made, and in which network. A vault that exists takes no time from the flags.
 func (s *session) checkTime(t waitingTime, text string) error {
-	isInStore := s.onStore() || len(s.store) > 0
-	isUnknown := s.offer.Network == "" && !isInStore
-	hasNoLeast := isUnknown || vaultcmd.AllowsShortTimes(s.offer.Network)
-	_, err := t.within.Parse(text, hasNoLeast || s.start != startNew)
+	isInStore := s.plan.OnStore() || len(s.plan.Store) > 0
+	isUnknown := s.plan.Offer.Network == "" && !isInStore
+	hasNoLeast := isUnknown || vaultcmd.AllowsShortTimes(s.plan.Offer.Network)
+	_, err := t.within.Parse(text, hasNoLeast || s.plan.Start != setup.StartNew)
 	return err
 }
 
 func (s *session) checkTimes() error {
 	for i, t := range waitingTimes {
-		if err := s.checkTime(t, s.times[i]); err != nil {
+		if err := s.checkTime(t, s.plan.Times[i]); err != nil {
 			return exit.Usagef("--%s: %w", t.flag, err)
 		}
 	}
 	return nil
 }
 
-// span returns a waiting time that has been checked.
-func (s *session) span(i int) time.Duration {
-	d, _ := cli.ParseSpan(s.times[i])
-	return d
-}
-
 func (s *session) longPast() longpast.Rule { return s.pastFlags.Apply(s.pastPreset) }
-
-func (s *session) setTimes(c *vault.CreateOptions) {
-	c.LongPast = s.longPast()
-	c.Retention, c.Cooling, c.Trash = s.span(retention), s.span(cooling), s.span(trash)
-	if after := int64(s.span(expiry) / time.Second); after > 0 {
-		c.Expiry = ledger.Expiry{After: after, Newer: newerSnapshots}
-	}
-	if s.churn && c.Expiry.After > 0 {
-		c.Expiry.Newer = 1
-	}
-	c.StrictHolds = s.strictLimit
-}
 
 // spaceText says for how long deleted data takes space.
 func (s *session) spaceText() string {
-	if s.span(expiry) == 0 {
+	if s.plan.Span(setup.Expiry) == 0 {
 		return "Deleted data takes space until you ask to delete the states that have it."
 	}
 	const rounds = 3 // of upkeep: a commit, a compaction and the expiry
-	upkeep := min(24*time.Hour, s.span(expiry)/2)
-	lasts := max(s.span(retention), s.span(expiry)) + s.span(trash) + rounds*upkeep
+	upkeep := min(24*time.Hour, s.plan.Span(setup.Expiry)/2)
+	lasts := max(s.plan.Span(setup.Retention), s.plan.Span(setup.Expiry)) + s.plan.Span(setup.Trash) + rounds*upkeep
 	about := prose.Plural(max(int(lasts.Round(time.Hour)/time.Hour), 1), "hour")
 	if lasts > 48*time.Hour {
 		about = days(lasts.Round(24 * time.Hour))
@@ -138,14 +108,14 @@ func (s *session) spaceText() string {
 // warnOfLateTimes names the flags that ask an existing vault for other rules than it has.
 func (s *session) warnOfLateTimes(has ledger.Charter) {
 	t := has.Terms()
-	is := [...]time.Duration{retention: t.Retention, cooling: t.Cooling, trash: t.Trash, expiry: time.Duration(t.Expiry.After) * time.Second}
+	is := [...]time.Duration{setup.Retention: t.Retention, setup.Cooling: t.Cooling, setup.Trash: t.Trash, setup.Expiry: time.Duration(t.Expiry.After) * time.Second}
 	var late []string
 	for i, w := range waitingTimes {
-		if s.given(w.flag) && s.span(i) != is[i] {
+		if s.given(w.flag) && s.plan.Span(i) != is[i] {
 			late = append(late, "--"+w.flag)
 		}
 	}
-	if s.given("strict-holds") && s.strictLimit != time.Duration(has.StrictHolds)*time.Second {
+	if s.given("strict-holds") && s.plan.StrictLimit != time.Duration(has.StrictHolds)*time.Second {
 		late = append(late, "--strict-holds")
 	}
 	if past, _ := longpast.Stated(has); s.pastFlags.Apply(past) != past {
@@ -153,7 +123,7 @@ func (s *session) warnOfLateTimes(has ledger.Charter) {
 	}
 	if len(late) > 0 {
 		s.Warn("vault %s exists and has other rules, so there is no effect from %s; holdfast vault show lists its rules, and holdfast vault change alters them%s",
-			s.name, strings.Join(late, ", "), prose.Mark(len(has.Guardians) == 0, "; without guardians, a waiting time can only be raised"))
+			s.plan.Name, strings.Join(late, ", "), prose.Mark(len(has.Guardians) == 0, "; without guardians, a waiting time can only be raised"))
 	}
 }
 
@@ -179,11 +149,11 @@ func (s *session) showTimes() {
 func (s *session) timesText() string {
 	const purpose = "These waiting times protect your backups from a thief or a mistake. You can raise them later"
 	switch {
-	case len(s.people) > 0:
+	case len(s.plan.People) > 0:
 		return purpose + ". Lowering one needs the guardians:"
-	case s.kitSkipsWaits() && s.strictLimit > 0:
+	case s.plan.KitSkipsWaits() && s.plan.StrictLimit > 0:
 		return "Waiting times. The kit skips all but the first with --now. You can only raise them later:"
-	case s.kitSkipsWaits():
+	case s.plan.KitSkipsWaits():
 		return "Waiting times, which the kit skips with --now. You can only raise them later:"
 	}
 	return purpose + ", but without guardians you can never lower them:"
@@ -195,18 +165,9 @@ func (s *session) timeRows() (rows []string) {
 		if cli.Terminal(s.Out) {
 			text = t.plain
 		}
-		rows = append(rows, fmt.Sprintf("%8s  %s", days(s.span(i)), text))
+		rows = append(rows, fmt.Sprintf("%8s  %s", days(s.plan.Span(i)), text))
 	}
 	return rows
-}
-
-// kitSkipsWaits reports whether the new vault will be all in this machine's store, and without guardians.
-func (s *session) kitSkipsWaits() bool {
-	isInStore := s.onStore()
-	if len(s.chosen) > 0 {
-		isInStore = setup.SeatsAmong(s.chosen) == len(s.chosen)
-	}
-	return isInStore && len(s.people) == 0
 }
 
 func (s *session) showTimeRows() {
@@ -236,10 +197,10 @@ func (s *session) askTimes(ctx context.Context) error {
 func (s *session) changeTimes(ctx context.Context) error {
 	const day = 24 * time.Hour
 	for i, t := range waitingTimes {
-		if d := s.span(i); d > 0 && d%day == 0 { // a move has the old vault's times in seconds
-			s.times[i] = fmt.Sprintf("%dd", d/day)
+		if d := s.plan.Span(i); d > 0 && d%day == 0 { // a move has the old vault's times in seconds
+			s.plan.Times[i] = fmt.Sprintf("%dd", d/day)
 		}
-		if err := s.ask(ctx, "  "+t.plain, &s.times[i], func(text string) error { return s.checkTime(t, text) }); err != nil {
+		if err := s.ask(ctx, "  "+t.plain, &s.plan.Times[i], func(text string) error { return s.checkTime(t, text) }); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,165 @@
+package setupcmd
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"holdfast/app/backup/servers"
+	"holdfast/app/setup"
+	"holdfast/cmd/holdfast/access"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/jobcmd"
+	"holdfast/cmd/holdfast/unattended"
+	"holdfast/cmd/holdfast/vaultcmd"
+	"holdfast/internal/notify"
+	"holdfast/ledger"
+	"holdfast/vault/deletion/longpast"
+	"holdfast/vault/devices"
+	"holdfast/vault/jobs"
+	"holdfast/vault/replica/poll"
+)
+
+// This file holds what a setup.Run needs of the command: the work of other commands, and the words for its events.
+
+func (s *session) applying() setup.Run {
+	return setup.Run{Plan: &s.plan, Commands: commands{s}, Show: narrator{s}.show, Watched: !s.JSON && !s.Quiet}
+}
+
+// commands implements setup.Commands.
+type commands struct{ *session }
+
+// Enrol is holdfast vault join.
+func (s commands) Enrol(ctx context.Context) error {
+	got, err := access.KitPointer(s.App).Claim(ctx, s.plan.Home, devices.ClaimOptions{
+		Kit: *s.plan.Words, Name: s.plan.Name, Bootstrap: s.plan.Addrs, Device: cli.Hostname(), Rights: ledger.Full, Enrol: true, Resume: true, Options: s.Options(),
+	})
+	if err == nil {
+		vaultcmd.NoteKit(ctx, s.App, s.plan.Home, *s.plan.Words, got.Charter)
+	}
+	if errors.Is(err, poll.ErrNoQuorum) && s.plan.Start == setup.StartKit && !s.plan.WasReader && len(s.plan.Store) == 0 {
+		return exit.WithHint(err, exit.Explain(err).Exit, "run the same command again when more nodes answer; "+
+			"if they are gone for good, first run holdfast recover --phrase-file KIT, and setup then offers a new vault")
+	}
+	return access.WithBootstrapHint(err)
+}
+
+// Routes gives a command the shell that the jobs of the file have.
+func (s commands) Routes(c notify.Config) []notify.Route {
+	return c.Routes(unattended.ShellFor(s.plan.Draft.File))
+}
+
+// SendTest is holdfast config check --notify.
+func (s commands) SendTest(ctx context.Context, routes []notify.Route) error {
+	return unattended.SendTest(ctx, s.part(), routes, unattended.TestMessage(s.plan.ID.String(), ""))
+}
+
+// ChangeJob is holdfast config change.
+func (s commands) ChangeJob(ctx context.Context, j jobs.Job, change setup.Change) error {
+	a := s.part()
+	a.Vault = "" // the job names its own
+	timers := unattended.Flags{Scheduler: s.timers.Scheduler, User: s.timers.User, Wait: unattended.NetworkWait}
+	return jobcmd.Change(ctx, a, j, change, timers)
+}
+
+// TryDump runs the dump without this shell's own variables.
+func (s commands) TryDump(ctx context.Context, server servers.Server) (servers.Server, error) {
+	err := unattended.AsTimer(func() (err error) {
+		server, err = server.Try(ctx, filepath.Dir(s.plan.Draft.File))
+		return err
+	})
+	return server, err
+}
+
+// narrator words the events of a setup.Run.
+type narrator struct{ *session }
+
+func (s narrator) show(event setup.Event) {
+	switch e := event.(type) {
+	case setup.KitSetAside:
+		s.Warn("an earlier run wrote a kit for a vault that %s; that kit is now %s", s.ErrWords("no operator knows", "was never made"), e.File)
+	case setup.RoutesInJobs:
+		s.step("notify", statePresent, "The job says who is told of failures.")
+	case setup.RoutesMissing:
+		s.step("notify", stateSkipped, "No one will be told when a backup fails, or when a deletion is requested.")
+		s.todo("notify", "To be told of failures, run setup again with --mail ADDRESS or --webhook URL.")
+	case setup.RoutesPresent:
+		s.step("notify", statePresent, "Failures are to be reported by %s.", labelsOf(e.Routes))
+	case setup.RoutesTested:
+		s.step("notify", stateDone, "A test message was sent by %s. Check that it has arrived.", labelsOf(e.Routes))
+	case setup.RoutesFailed:
+		s.routesFailed(e)
+	case setup.JobKept:
+		s.step("job", statePresent, "Job %s stays as it is in %s.", e.Job, s.plan.Draft.File)
+	case setup.JobChanged:
+		s.step("job", stateDone, "Job %s now %s.", e.Job, strings.Join(effectsOf(e), ", and "))
+	case setup.JobNotChanged:
+		s.failed("job", "Job "+e.Job+" is NOT changed", e.Err)
+	case setup.JobAdded:
+		s.jobAdded(e.Job)
+	case setup.DumpPresent:
+		s.step("dump", statePresent, "Job %s stores a dump of %s.", e.Job, e.Server.Product)
+	case setup.DumpAdded:
+		s.step("dump", stateDone, "Job %s stores a dump of %s as %s.", e.Job.Name, e.Server.Product, e.Job.StdinName)
+		s.say("The dump leaves out %s.", e.Server.Lacks())
+	case setup.DumpFailed:
+		s.dumpFailed(e.Server, e.Err)
+	case setup.SmallChunksUnused:
+		s.offerSmallChunks(e.Jobs)
+	}
+}
+
+func (s narrator) routesFailed(e setup.RoutesFailed) {
+	s.failed("notify", "The test message has failed, so no one may be told when a backup fails", e.Err)
+	if e.Config.Exec != "" && !s.plan.NoSchedule {
+		s.say("The command ran as a timer will run it, without this shell's own variables.")
+	}
+	if !e.IsNew {
+		s.todo("test_notify", "Repeat the test message with:", s.command("config", "check", "--notify"))
+	}
+}
+
+func effectsOf(e setup.JobChanged) (effects []string) {
+	for _, pattern := range e.Change.Exclude {
+		effects = append(effects, "leaves out "+pattern)
+	}
+	if e.Change.IgnoreFile != nil {
+		effects = append(effects, "applies ignore files named "+*e.Change.IgnoreFile)
+	}
+	if e.Rescheduled {
+		effects = append(effects, "runs "+e.Change.Schedule)
+	}
+	return effects
+}
+
+func (s narrator) jobAdded(j jobs.NewJob) {
+	past, _ := longpast.Stated(s.plan.Charter)
+	switch {
+	case j.Keep == (jobs.Keep{}):
+		s.step("job", stateDone, "Job %s keeps every snapshot: this machine cannot thin out this vault unattended.", j.Name)
+	case past.Monthly >= j.Keep.Monthly: // the long past decides for how long
+		s.step("job", stateDone, "Job %s keeps every snapshot for %d days, and then one a month.", j.Name, j.Keep.Days)
+	default:
+		s.step("job", stateDone, "Job %s keeps every snapshot for %d days, and one a month for %d months.", j.Name, j.Keep.Days, j.Keep.Monthly)
+	}
+}
+
+func (s narrator) dumpFailed(server servers.Server, err error) {
+	s.failed("dump", server.Product+" in "+server.Dir+" is NOT backed up safely, because its dump has failed", err)
+	if server.Obstacle == nil {
+		s.say("The dump was tried as a timer will run it, without this shell's own variables. A password belongs in %s.", server.LoginFile)
+	}
+	s.todo("dump", "Or write a job for "+server.Product+" from a recipe of the manual, or run setup with --no-dumps.")
+}
+
+func (s narrator) offerSmallChunks(names []string) {
+	if s.summarizes { // the summary has offered them
+		return
+	}
+	s.say("Setup has found a database. %s To turn them on, run:", setup.SmallChunksOffer)
+	for _, name := range names {
+		s.line("  %s", s.command("config", "change", name, "--"+setup.SmallChunksKey))
+	}
+}
