@@ -9,6 +9,7 @@ import (
 
 	"holdfast/app/backup"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 )
 
@@ -69,7 +70,7 @@ func (v *Vault) Backup(ctx context.Context, paths []string, o *BackupOptions) (R
 	req := backup.Request{
 		Backup: backuprun.Backup{
 			Paths: paths, Host: o.Host, Tags: o.Tags, AllowEmpty: o.AllowEmpty,
-			Archive: snapshot.ArchiveOptions{Exclude: exclude, OneFileSystem: o.OneFileSystem, KeepLocks: true},
+			Archive: archiver.Options{Exclude: exclude, OneFileSystem: o.OneFileSystem, KeepLocks: true},
 		},
 		PlainSQLite: o.PlainSQLite, WithoutDump: o.WithoutDump,
 	}

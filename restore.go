@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/typed"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 )
 
@@ -18,12 +18,12 @@ type Overwrite int
 const (
 	// OverwriteIfOutdated replaces a file only if it is older than the snapshot's, and untouched since the backup.
 	// Any other that differs is kept, and the restore fails with ErrIncomplete. With Delete, it is OverwriteIfChanged.
-	OverwriteIfOutdated = Overwrite(snapshot.IfOutdated)
+	OverwriteIfOutdated = Overwrite(restorer.IfOutdated)
 
-	OverwriteIfChanged = Overwrite(snapshot.IfChanged) // if it differs from the snapshot's
-	OverwriteAlways    = Overwrite(snapshot.Always)
-	OverwriteNever     = Overwrite(snapshot.Never)
-	OverwriteIfNewer   = Overwrite(snapshot.IfNewer) // only if the snapshot's is newer
+	OverwriteIfChanged = Overwrite(restorer.IfChanged) // if it differs from the snapshot's
+	OverwriteAlways    = Overwrite(restorer.Always)
+	OverwriteNever     = Overwrite(restorer.Never)
+	OverwriteIfNewer   = Overwrite(restorer.IfNewer) // only if the snapshot's is newer
 )
 
 // RestoreOptions are the flags of holdfast restore that have the same names.
@@ -79,7 +79,7 @@ func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptio
 			return err
 		}
 		done, err := s.Restore(ctx, snap, vault.Restore{
-			Path: o.Path, Target: target, Include: o.Include, Exclude: o.Exclude, Overwrite: snapshot.Overwrite(o.Overwrite),
+			Path: o.Path, Target: target, Include: o.Include, Exclude: o.Exclude, Overwrite: restorer.Overwrite(o.Overwrite),
 			Delete: o.Delete, DryRun: o.DryRun, Sparse: o.Sparse, OverwriteInUse: o.OverwriteInUse, Latest: typed.Ref(ref) == Latest,
 			NoVerify: o.NoVerify, NothingExcluded: o.NothingExcluded,
 		})

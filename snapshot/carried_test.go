@@ -8,7 +8,7 @@ import (
 )
 
 func carriedSnapshot() Snapshot {
-	s := testSnapshot()
+	s := SampleSnapshot()
 	s.V, s.Carried = 2, &Carried{Why: Imported, From: "abcd", Time: Time{1e9}}
 	return s
 }

@@ -14,10 +14,10 @@ import (
 const (
 	// RowSize is the length of a content row: chunk ID and plaintext length.
 	RowSize     = 36
-	listRowSize = 40
-	maxRows     = 4096    // rows in a node; more of them go into chunk lists
+	ListRowSize = 40
+	MaxRows     = 4096    // rows in a node; more of them go into chunk lists
 	listRows    = 1 << 16 // rows that a writer puts into one chunk list
-	maxChunk    = 4 << 20 // plaintext of one chunk
+	MaxChunk    = 4 << 20 // plaintext of one chunk
 	maxList     = 1 << 20 // bytes of a node's list: about 400 TiB
 )
 
@@ -46,15 +46,15 @@ func AppendRow(rows []byte, r Row) []byte {
 	return binary.LittleEndian.AppendUint32(rows, uint32(r.Length))
 }
 
-// sumRows checks rows and returns how many plaintext bytes they stand for.
-func sumRows(rows []byte) (int64, error) {
+// SumRows checks rows and returns how many plaintext bytes they stand for.
+func SumRows(rows []byte) (int64, error) {
 	if len(rows)%RowSize != 0 {
 		return 0, fmt.Errorf("%w: broken content row", ErrTree)
 	}
 	var sum int64
 	for i := 0; i < len(rows); i += RowSize {
 		n := int64(binary.LittleEndian.Uint32(rows[i+32:]))
-		if n < 1 || n > maxChunk {
+		if n < 1 || n > MaxChunk {
 			return 0, fmt.Errorf("%w: chunk of %d bytes", ErrTree, n)
 		}
 		sum += n
@@ -64,11 +64,11 @@ func sumRows(rows []byte) (int64, error) {
 
 // sumList does the same for the rows that name chunk lists.
 func sumList(rows []byte) (int64, error) {
-	if len(rows)%listRowSize != 0 || len(rows) > maxList {
+	if len(rows)%ListRowSize != 0 || len(rows) > maxList {
 		return 0, fmt.Errorf("%w: broken list of chunk lists", ErrTree)
 	}
 	var sum int64
-	for i := 0; i < len(rows); i += listRowSize {
+	for i := 0; i < len(rows); i += ListRowSize {
 		n := binary.LittleEndian.Uint64(rows[i+32:])
 		if n < 1 || n > math.MaxInt64 || int64(n) > math.MaxInt64-sum {
 			return 0, fmt.Errorf("%w: chunk list of %d bytes", ErrTree, n)
@@ -80,10 +80,10 @@ func sumList(rows []byte) (int64, error) {
 
 // checkContent: the rows add up to the data of the file, holes left out.
 func (n *Node) checkContent() error {
-	if len(n.Content) > maxRows*RowSize || len(n.Content) > 0 && len(n.List) > 0 {
+	if len(n.Content) > MaxRows*RowSize || len(n.Content) > 0 && len(n.List) > 0 {
 		return fmt.Errorf("%w: too many content rows", ErrTree)
 	}
-	have, err := sumRows(n.Content)
+	have, err := SumRows(n.Content)
 	if err != nil {
 		return err
 	}
@@ -98,17 +98,17 @@ func (n *Node) checkContent() error {
 	return err
 }
 
-// setContent writes rows into the node, through chunk lists if there are many.
-func (n *Node) setContent(ctx context.Context, sink Sink, rows []byte) error {
+// SetRows writes rows into the node, through chunk lists if there are many.
+func (n *Node) SetRows(ctx context.Context, sink Sink, rows []byte) error {
 	n.Content, n.List = nil, nil
-	if len(rows) <= maxRows*RowSize {
+	if len(rows) <= MaxRows*RowSize {
 		n.Content = rows
 		return nil
 	}
 	for len(rows) > 0 {
 		part := rows[:min(len(rows), listRows*RowSize)]
 		rows = rows[len(part):]
-		covers, err := sumRows(part)
+		covers, err := SumRows(part)
 		if err != nil {
 			return err
 		}
@@ -133,10 +133,10 @@ func Rows(ctx context.Context, src Source, n *Node, f func(rows []byte) error) e
 	if len(n.Content) > 0 {
 		return f(n.Content)
 	}
-	for i := 0; i < len(n.List); i += listRowSize {
+	for i := 0; i < len(n.List); i += ListRowSize {
 		id := seal.ChunkID(n.List[i : i+32])
 		covers := int64(binary.LittleEndian.Uint64(n.List[i+32:]))
-		rows, err := readChunkList(ctx, src, id, covers)
+		rows, err := ReadChunkList(ctx, src, id, covers)
 		if err != nil {
 			return err
 		}
@@ -151,7 +151,7 @@ func Rows(ctx context.Context, src Source, n *Node, f func(rows []byte) error) e
 // chunk lists. A node whose rows are its own has none.
 func (n *Node) Lists() []seal.ChunkID {
 	var ids []seal.ChunkID
-	for i := 0; i < len(n.List); i += listRowSize {
+	for i := 0; i < len(n.List); i += ListRowSize {
 		ids = append(ids, seal.ChunkID(n.List[i:i+32]))
 	}
 	return ids
@@ -161,7 +161,7 @@ func (n *Node) Lists() []seal.ChunkID {
 func (n *Node) WithLists(want func(seal.ChunkID) bool) *Node {
 	out := *n
 	out.List = nil
-	for row := range slices.Chunk(n.List, listRowSize) {
+	for row := range slices.Chunk(n.List, ListRowSize) {
 		if want(seal.ChunkID(row[:32])) {
 			out.List = append(out.List, row...)
 		}
@@ -169,7 +169,8 @@ func (n *Node) WithLists(want func(seal.ChunkID) bool) *Node {
 	return &out
 }
 
-func readChunkList(ctx context.Context, src Source, id seal.ChunkID, covers int64) ([]byte, error) {
+// ReadChunkList fetches the rows of a chunk list, and checks that they cover that many bytes.
+func ReadChunkList(ctx context.Context, src Source, id seal.ChunkID, covers int64) ([]byte, error) {
 	p, err := src.Tree(ctx, id)
 	if err != nil {
 		return nil, fmt.Errorf("read chunk list %s: %w", id, err)
@@ -178,7 +179,7 @@ func readChunkList(ctx context.Context, src Source, id seal.ChunkID, covers int6
 	if err != nil {
 		return nil, fmt.Errorf("read chunk list %s: %w", id, err)
 	}
-	sum, err := sumRows(t.Chunks)
+	sum, err := SumRows(t.Chunks)
 	if err == nil && (t.Kind != ChunkList || sum != covers) {
 		err = fmt.Errorf("%w: not the chunk list that was announced", ErrTree)
 	}

@@ -98,15 +98,15 @@ func (c *copying) dir(ctx context.Context, at copyPlace) (done copiedDir, err er
 }
 
 func (c *copying) nodes(ctx context.Context, at copyPlace) (done copiedDir, err error) {
-	d, err := newDirReader(ctx, c.From, at.tree, at.level)
+	d, err := NewDirReader(ctx, c.From, at.tree, at.level)
 	if err != nil {
 		return done, fmt.Errorf("copy %q: %w", at.path, err)
 	}
-	w, earlier := dirWriter{sink: c.To}, c.Earlier.open(ctx, at)
+	w, earlier := DirWriter{sink: c.To}, c.Earlier.open(ctx, at)
 	for {
-		next, err := d.read(ctx)
-		if isEnd(err) {
-			done.tree, err = w.close(ctx)
+		next, err := d.Read(ctx)
+		if IsEnd(err) {
+			done.tree, err = w.Close(ctx)
 			return done, err
 		}
 		if err != nil {
@@ -120,7 +120,7 @@ func (c *copying) nodes(ctx context.Context, at copyPlace) (done copiedDir, err 
 		below := copiedDir{stats: Stats{Others: 1}}
 		switch n.Type {
 		case Dir:
-			d.rest()
+			d.Rest()
 			below, err = c.dir(ctx, copyPlace{path, at.level + 1, n.Tree, before.Tree, became.Tree})
 			n.Tree = below.tree
 			below.stats.Dirs++
@@ -139,7 +139,7 @@ func (c *copying) nodes(ctx context.Context, at copyPlace) (done copiedDir, err 
 			err = done.stats.addCopied(below.stats)
 		}
 		if err == nil {
-			err = w.add(ctx, &n)
+			err = w.Add(ctx, &n)
 		}
 		if err != nil {
 			return done, err
@@ -157,7 +157,7 @@ func (s *Stats) addCopied(t Stats) error {
 
 // earlierDir reads one directory of an EarlierCopy on both sides in step. After an error it knows nothing.
 type earlierDir struct {
-	from, to       *dirReader
+	from, to       *DirReader
 	before, became *Node
 }
 
@@ -165,8 +165,8 @@ func (e *EarlierCopy) open(ctx context.Context, at copyPlace) *earlierDir {
 	if at.before == (seal.ChunkID{}) || at.level > deepLevel {
 		return &earlierDir{}
 	}
-	from, err := newDirReader(ctx, e.From, at.before, at.level)
-	to, failed := newDirReader(ctx, e.To, at.became, at.level)
+	from, err := NewDirReader(ctx, e.From, at.before, at.level)
+	to, failed := NewDirReader(ctx, e.To, at.became, at.level)
 	if err != nil || failed != nil {
 		return &earlierDir{}
 	}
@@ -175,10 +175,10 @@ func (e *EarlierCopy) open(ctx context.Context, at copyPlace) *earlierDir {
 
 // find returns the nodes of the same name and type, or zero ones. Names must be asked for in order.
 func (e *earlierDir) find(ctx context.Context, n *Node) (before, became *Node) {
-	reach := func(d *dirReader, at **Node) bool {
+	reach := func(d *DirReader, at **Node) bool {
 		for e.from != nil && string((*at).Name) < string(n.Name) {
 			var err error
-			if *at, err = d.read(ctx); err != nil {
+			if *at, err = d.Read(ctx); err != nil {
 				e.from = nil
 			}
 		}

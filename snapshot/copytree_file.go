@@ -22,14 +22,14 @@ func (c *copying) file(ctx context.Context, n, before, became *Node) error {
 	if len(n.Content)+len(n.List) == 0 {
 		return nil
 	}
-	body := n.body()
+	body := n.Body()
 	if f, ok := c.files[body]; ok {
 		n.Content, n.List = f.content, f.list
 		return nil
 	}
-	rows, err := c.rows(ctx, n, before.Size == n.Size && before.body() == body, became)
+	rows, err := c.rows(ctx, n, before.Size == n.Size && before.Body() == body, became)
 	if err == nil {
-		err = n.setContent(ctx, c.To, rows)
+		err = n.SetRows(ctx, c.To, rows)
 	}
 	if err != nil {
 		return err

@@ -18,7 +18,7 @@ func (g *Gaps) fetch(n *Node, read func() error) error {
 	if g == nil {
 		return read()
 	}
-	if err := g.files[n.body()]; err != nil {
+	if err := g.files[n.Body()]; err != nil {
 		return err
 	}
 	err := read()
@@ -26,7 +26,7 @@ func (g *Gaps) fetch(n *Node, read func() error) error {
 		if g.files == nil {
 			g.files = map[[32]byte]error{}
 		}
-		g.files[n.body()] = err
+		g.files[n.Body()] = err
 	}
 	return err
 }
@@ -37,21 +37,21 @@ func (g *Gaps) Back(ctx context.Context, e *EarlierCopy) (bool, error) {
 }
 
 func (g *Gaps) backIn(ctx context.Context, e *EarlierCopy, at copyPlace) (back bool, err error) {
-	from, err := newDirReader(ctx, e.From, at.before, at.level)
+	from, err := NewDirReader(ctx, e.From, at.before, at.level)
 	if err != nil {
 		return false, err
 	}
-	to, err := newDirReader(ctx, e.To, at.became, at.level)
+	to, err := NewDirReader(ctx, e.To, at.became, at.level)
 	if err != nil {
 		return false, err
 	}
-	became, failed := to.read(ctx)
+	became, failed := to.Read(ctx)
 	for !back && err == nil {
-		if failed != nil && !isEnd(failed) {
+		if failed != nil && !IsEnd(failed) {
 			return false, failed
 		}
 		var n *Node
-		if n, err = from.read(ctx); err != nil {
+		if n, err = from.Read(ctx); err != nil {
 			break
 		}
 		path := at.path + "/" + string(n.Name)
@@ -64,13 +64,13 @@ func (g *Gaps) backIn(ctx context.Context, e *EarlierCopy, at copyPlace) (back b
 		}
 		if n.Type == Dir {
 			below := copyPlace{path: path, level: at.level + 1, before: n.Tree, became: became.Tree}
-			from.rest()
-			to.rest()
+			from.Rest()
+			to.Rest()
 			back, err = g.backIn(ctx, e, below)
 		}
-		became, failed = to.read(ctx)
+		became, failed = to.Read(ctx)
 	}
-	if isEnd(err) {
+	if IsEnd(err) {
 		err = nil
 	}
 	return back, err
@@ -81,11 +81,11 @@ func (g *Gaps) try(ctx context.Context, from Source, n *Node, level int) error {
 	if n.Type != Dir {
 		return g.fetch(n, func() error { return Chunks(ctx, from, n, func(Row, []byte) error { return nil }) })
 	}
-	d, err := newDirReader(ctx, from, n.Tree, level)
+	d, err := NewDirReader(ctx, from, n.Tree, level)
 	for err == nil {
-		_, err = d.read(ctx)
+		_, err = d.Read(ctx)
 	}
-	if isEnd(err) {
+	if IsEnd(err) {
 		return nil
 	}
 	return fmt.Errorf("list the folder: %w", err)

@@ -78,7 +78,7 @@ func parseAnyTree(p []byte) (Tree, error) {
 		}
 		return Tree{Kind: Parts, Parts: *o.Parts}, nil
 	case o.Chunks != nil && o.Nodes == nil && o.Parts == nil:
-		_, err := sumRows(*o.Chunks)
+		_, err := SumRows(*o.Chunks)
 		if err == nil && len(*o.Chunks) == 0 {
 			err = fmt.Errorf("%w: empty chunk list", ErrTree)
 		}
@@ -104,7 +104,7 @@ func checkNodes(nodes []Node) error {
 
 func encodeParts(ids []seal.ChunkID) ([]byte, error) {
 	if len(ids) > maxParts {
-		return nil, fmt.Errorf("directory of %d parts: %w", len(ids), errTooLarge)
+		return nil, fmt.Errorf("directory of %d parts: %w", len(ids), ErrTooLarge)
 	}
 	return wire.Encode(treeObject{V: treeVersion, Parts: &ids})
 }

@@ -11,15 +11,15 @@ import (
 
 // Limits on what a foreign tree can make a reader hold in memory.
 const (
-	maxDepth    = 1000 // levels of directories
+	MaxDepth    = 1000 // levels of directories
 	deepLevel   = 32   // below this level a large part is read again, not kept
 	deepTree    = 16 << 10
 	errDeepTree = "too many levels of directories"
 )
 
-// dirReader gives the nodes of one directory in the order of their names. It
+// DirReader gives the nodes of one directory in the order of their names. It
 // holds one tree object at a time.
-type dirReader struct {
+type DirReader struct {
 	src   Source
 	level int
 	parts []seal.ChunkID // of which part is the one in hand
@@ -30,13 +30,22 @@ type dirReader struct {
 	last  []byte
 }
 
-// newDirReader opens a directory by its tree object. Level is its depth in the
+// Last returns the name that was read last, or nil.
+func (d *DirReader) Last() []byte { return d.last }
+
+// Nodes returns the nodes of the part in hand.
+func (d *DirReader) Nodes() []Node { return d.nodes }
+
+// Part returns the number of the part in hand.
+func (d *DirReader) Part() int { return d.part }
+
+// NewDirReader opens a directory by its tree object. Level is its depth in the
 // walk.
-func newDirReader(ctx context.Context, src Source, id seal.ChunkID, level int) (*dirReader, error) {
-	if level > maxDepth {
+func NewDirReader(ctx context.Context, src Source, id seal.ChunkID, level int) (*DirReader, error) {
+	if level > MaxDepth {
 		return nil, fmt.Errorf("%w: %s", ErrTree, errDeepTree)
 	}
-	d := &dirReader{src: src, level: level, parts: []seal.ChunkID{id}}
+	d := &DirReader{src: src, level: level, parts: []seal.ChunkID{id}}
 	t, size, err := readTree(ctx, src, id)
 	if err != nil {
 		return nil, err
@@ -53,9 +62,9 @@ func newDirReader(ctx context.Context, src Source, id seal.ChunkID, level int) (
 	return d, err
 }
 
-// read returns the next node, or io.EOF after the last one. The node is valid
+// Read returns the next node, or io.EOF after the last one. The node is valid
 // until the next call.
-func (d *dirReader) read(ctx context.Context) (*Node, error) {
+func (d *DirReader) Read(ctx context.Context) (*Node, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -84,7 +93,7 @@ func (d *dirReader) read(ctx context.Context) (*Node, error) {
 }
 
 // load reads the part in hand.
-func (d *dirReader) load(ctx context.Context) error {
+func (d *DirReader) load(ctx context.Context) error {
 	t, size, err := readTree(ctx, d.src, d.parts[d.part])
 	if err != nil {
 		return err
@@ -99,9 +108,9 @@ func (d *dirReader) load(ctx context.Context) error {
 	return nil
 }
 
-// rest lets go of the nodes while a deeper directory is walked, if they are many
+// Rest lets go of the nodes while a deeper directory is walked, if they are many
 // and deep: the memory of a walk stays small whatever the tree.
-func (d *dirReader) rest() {
+func (d *DirReader) Rest() {
 	if d.level > deepLevel && d.size > deepTree {
 		d.last = bytes.Clone(d.last)
 		d.nodes = nil
@@ -119,3 +128,9 @@ func readTree(ctx context.Context, src Source, id seal.ChunkID) (Tree, int, erro
 	}
 	return t, len(p), nil
 }
+
+// DirReaderOf returns a reader of a directory that has these nodes. They must not be nil.
+func DirReaderOf(nodes []Node) *DirReader { return &DirReader{nodes: nodes} }
+
+// Ahead returns the nodes of the part in hand that have not been read yet.
+func (d *DirReader) Ahead() []Node { return d.nodes[min(d.next, len(d.nodes)):] }

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/zeebo/blake3"
@@ -13,14 +14,14 @@ import (
 // Where a directory is cut into parts (docs/spec/format.md, section 5). The cut
 // depends on names, so that one more file changes one part and not all of them.
 const (
-	partNodes = 256     // a part has at least so many nodes, unless it is the last
+	PartNodes = 256     // a part has at least so many nodes, unless it is the last
 	partBytes = 1 << 20 // and at most so many bytes of them, unless it is one node
 	partCut   = 2       // first byte of BLAKE3(name) below which a part ends
 )
 
-// dirWriter turns nodes, given in the order of their names, into the tree
+// DirWriter turns nodes, given in the order of their names, into the tree
 // objects of one directory. It holds at most one part.
-type dirWriter struct {
+type DirWriter struct {
 	sink  Sink
 	nodes []byte // encoded, one after another
 	count int
@@ -32,9 +33,9 @@ type dirWriter struct {
 	stored func(object []byte) // is given each tree object with nodes; may be nil
 }
 
-// add appends a node, which must be valid. One that does not come after the one before is an
+// Add appends a node, which must be valid. One that does not come after the one before is an
 // ErrTree: no reader would accept the directory.
-func (w *dirWriter) add(ctx context.Context, n *Node) error {
+func (w *DirWriter) Add(ctx context.Context, n *Node) error {
 	if w.last != "" && string(n.Name) <= w.last {
 		return fmt.Errorf("node %q: %w: names out of order or twice", clip(n.Name), ErrTree)
 	}
@@ -43,7 +44,7 @@ func (w *dirWriter) add(ctx context.Context, n *Node) error {
 		return fmt.Errorf("node %q: %w: text that is not UTF-8", clip(n.Name), ErrTree)
 	}
 	if w.nodes == nil {
-		w.nodes = make([]byte, 0, min(w.expected, partNodes)*smallNode+usualNode)
+		w.nodes = make([]byte, 0, min(w.expected, PartNodes)*smallNode+usualNode)
 	}
 	before := len(w.nodes)
 	all := appendNode(withRoom(w.nodes, usualNode), n)
@@ -55,7 +56,7 @@ func (w *dirWriter) add(ctx context.Context, n *Node) error {
 	}
 	w.nodes = all
 	w.count++
-	if w.count == maxNodes || w.count >= partNodes && cutsAfter(n.Name) {
+	if w.count == maxNodes || w.count >= PartNodes && cutsAfter(n.Name) {
 		return w.flush(ctx)
 	}
 	return nil
@@ -80,7 +81,7 @@ func cutsAfter(name []byte) bool {
 	return h[0] < partCut
 }
 
-func (w *dirWriter) flush(ctx context.Context) error {
+func (w *DirWriter) flush(ctx context.Context) error {
 	id, err := w.store(ctx)
 	if err != nil {
 		return err
@@ -90,7 +91,7 @@ func (w *dirWriter) flush(ctx context.Context) error {
 	return nil
 }
 
-func (w *dirWriter) store(ctx context.Context) (seal.ChunkID, error) {
+func (w *DirWriter) store(ctx context.Context) (seal.ChunkID, error) {
 	p := append(appendHead([]byte(nodesStart), cborArray, uint64(w.count)), w.nodes...)
 	if w.stored != nil {
 		w.stored(p)
@@ -98,8 +99,8 @@ func (w *dirWriter) store(ctx context.Context) (seal.ChunkID, error) {
 	return storeTree(ctx, w.sink, p)
 }
 
-// close stores what is left and returns the directory's tree object.
-func (w *dirWriter) close(ctx context.Context) (seal.ChunkID, error) {
+// Close stores what is left and returns the directory's tree object.
+func (w *DirWriter) Close(ctx context.Context) (seal.ChunkID, error) {
 	if len(w.parts) == 0 {
 		return w.store(ctx)
 	}
@@ -120,11 +121,27 @@ func (w *dirWriter) close(ctx context.Context) (seal.ChunkID, error) {
 
 func storeTree(ctx context.Context, sink Sink, p []byte) (seal.ChunkID, error) {
 	if len(p) > MaxTree {
-		return seal.ChunkID{}, fmt.Errorf("tree object of %d bytes: %w", len(p), errTooLarge)
+		return seal.ChunkID{}, fmt.Errorf("tree object of %d bytes: %w", len(p), ErrTooLarge)
 	}
 	id, err := sink.Tree(ctx, p)
 	if err != nil {
 		return seal.ChunkID{}, fmt.Errorf("store tree object: %w", err)
 	}
 	return id, nil
+}
+
+// NewDirWriter returns a writer of one directory, whose tree objects go into sink.
+func NewDirWriter(sink Sink) DirWriter { return DirWriter{sink: sink} }
+
+// Expect says about how many nodes will be added.
+func (w *DirWriter) Expect(nodes int) { w.expected = nodes }
+
+// OnStore has each tree object with nodes given to f as well.
+func (w *DirWriter) OnStore(f func(object []byte)) { w.stored = f }
+
+// Clone returns a writer that goes on from here by itself, without the function of OnStore.
+func (w *DirWriter) Clone() DirWriter {
+	c := *w
+	c.nodes, c.parts, c.stored = slices.Clone(w.nodes), slices.Clone(w.parts), nil
+	return c
 }

@@ -1,20 +1,18 @@
-// Package snapshot knows trees: how a file system becomes nodes, tree objects and
-// a signed snapshot, and how these become files again, inside one folder and
-// nowhere else. It does not know where chunks are kept, how they are encrypted,
-// what a ledger is, or who runs it: content goes into a Sink and comes out of a
-// Source. It stands on internal/wire, internal/ident, the names of seal, chunker, os.Root
-// and golang.org/x/sys; the bytes are those of docs/spec/format.md, section 5.
+// Package snapshot is the format of a backup of files: nodes, tree objects, the signed
+// snapshot, and the rules by which it left things out. It reads, walks and copies trees.
+// It does not know where chunks are kept, how they are encrypted, what a ledger is, or
+// who runs it: content goes into a Sink and comes out of a Source. The bytes are those
+// of docs/spec/format.md, section 5.
 //
-// # Why one package
-//
-// Archiver and Restorer share the unexported tree codec and the file system layer, which
-// needs small files for each operating system. A split would have to export both.
+// Package archiver turns files into trees, and package restorer turns trees into files.
+// Neither imports the other. Both tell their progress with this package's Event and
+// Counters, and reach the disk through package filesys.
 //
 // # Files
 //
-//   - Format: snapshot, node*, content, directory, dirreader, dirwriter.
-//   - Backup: archive*, sources, previous, settled, pending*, partial, stream*, exclude*.
-//   - Restore: restore*, place, disk, copies, verify.
-//   - Reading without restoring: walk, dump, tar, measure.
-//   - File system layer: folder, stat*, mode*, mount_*, extent*, xattr_*, system_*.
+//   - Format: snapshot, node*, content*, extent, directory, dirreader, dirwriter.
+//   - What a backup covers: exclude*, omitted, scope*, tags.
+//   - Reading without restoring: walk, dump, tar, zip.
+//   - Copying trees: copytree*, build.
+//   - Progress: progress, reporter, holes.
 package snapshot

@@ -28,8 +28,8 @@ func Dump(ctx context.Context, src Source, root seal.ChunkID, path string, w io.
 func copyContent(ctx context.Context, src Source, n *Node, w io.Writer) error {
 	expect(src, n)
 	var at int64
-	err := placeContent(ctx, src, n, func(off int64, p []byte) error {
-		if err := writeZeros(ctx, w, off-at); err != nil {
+	err := PlaceContent(ctx, src, n, func(off int64, p []byte) error {
+		if err := WriteZeros(ctx, w, off-at); err != nil {
 			return err
 		}
 		at = off + int64(len(p))
@@ -39,13 +39,13 @@ func copyContent(ctx context.Context, src Source, n *Node, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return writeZeros(ctx, w, n.Size-at)
+	return WriteZeros(ctx, w, n.Size-at)
 }
 
-// placeContent calls put with each piece of a file's data and its offset, in
+// PlaceContent calls put with each piece of a file's data and its offset, in
 // ascending order, and checks that it is all of the data.
-func placeContent(ctx context.Context, src Source, n *Node, put func(off int64, p []byte) error) error {
-	pairs := n.pieces()
+func PlaceContent(ctx context.Context, src Source, n *Node, put func(off int64, p []byte) error) error {
+	pairs := n.Pieces()
 	var used int64 // of the piece in hand
 	err := Chunks(ctx, src, n, func(_ Row, plain []byte) error {
 		for len(plain) > 0 {
@@ -76,7 +76,8 @@ func expect(src Source, n *Node) {
 	}
 }
 
-func writeZeros(ctx context.Context, w io.Writer, n int64) error {
+// WriteZeros writes n zero bytes, as for a hole.
+func WriteZeros(ctx context.Context, w io.Writer, n int64) error {
 	if n <= 0 {
 		return nil
 	}

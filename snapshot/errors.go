@@ -3,9 +3,6 @@ package snapshot
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"syscall"
 
 	"holdfast/internal/errkind"
 )
@@ -32,7 +29,7 @@ var (
 	// ErrInTheWay says that something of another kind has the name that is to be
 	// restored, and that it was left alone.
 	ErrInTheWay = errors.New("something else is in the way")
-	// ErrTargetLink is the ErrInTheWay of RestoreOptions.NoLink.
+	// ErrTargetLink is the ErrInTheWay of restorer.Options.NoLink.
 	ErrTargetLink = errkind.With(errkind.Incomplete, fmt.Errorf("%w: a link, which may lead out of the target", ErrInTheWay))
 	// ErrClash says that the target takes two names of the snapshot for one.
 	ErrClash = errors.New("the target file system treats its name as that of another file")
@@ -48,38 +45,5 @@ var (
 	ErrVerify = errors.New("file differs from the snapshot")
 )
 
-// What is listed for a source that could not be read as it was.
-var (
-	errGhost    = errors.New("the folder lists it, and it cannot be found")
-	errOrigin   = errors.New("the backed-up folder or its disk disappeared during the backup")
-	errOrder    = errors.New("excluded despite a later ! pattern: type the flags in the order in which they apply, --exclude, --exclude-file, --iexclude; to keep it, end with --iexclude '!PATTERN'")
-	errEndless  = errors.New("it reports size 0 but has more than 16 MiB; the rest is not stored")
-	errReplaced = errors.New("replaced while it was read")
-	errStandIn  = errors.New("a btrfs subvolume, which is empty in this snapshot; give it a path and a snapshot of its own, or exclude it")
-	errDepth    = errors.New("too many levels of directories")
-	errTooLarge = errors.New("its metadata is too large")
-)
-
-// errNotOpened stands for the error of opening a folder that is left out.
-var errNotOpened = errors.New("not opened")
-
-// isGone reports whether an error says that a file may have been removed; on a share that is
-// known only when an open one is read.
-func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }
-
-// cause strips the operation and the path from an error of package os: the
-// listing names the path itself.
-func cause(err error) error {
-	var p *fs.PathError
-	var l *os.LinkError
-	var s *os.SyscallError
-	switch {
-	case errors.As(err, &p):
-		return p.Err
-	case errors.As(err, &l):
-		return l.Err
-	case errors.As(err, &s):
-		return s.Err
-	}
-	return err
-}
+// ErrTooLarge says that a node or a directory does not fit the limits of the format.
+var ErrTooLarge = errors.New("its metadata is too large")

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"unicode/utf8"
+
+	"holdfast/snapshot/treepath"
 )
 
 // Matcher decides by patterns which paths are meant. Paths begin with a slash and
@@ -120,46 +122,46 @@ func (m *Matcher) Match(name string) bool { return m.match(name, false) }
 // Excludes reports whether a walk from the root leaves a path out. Unlike with Match, a pattern
 // that takes back a folder does not take back what other patterns match inside it.
 func (m *Matcher) Excludes(name string) bool {
-	for p := range upward(name) {
-		if m.matchItself(p) {
+	for p := range treepath.Upward(name) {
+		if m.MatchItself(p) {
 			return true
 		}
 	}
 	return false
 }
 
-// empties reports whether a pattern such as /home/* matches any name in a folder.
-func (m *Matcher) empties(folder string) bool {
+// Empties reports whether a pattern such as /home/* matches any name in a folder.
+func (m *Matcher) Empties(folder string) bool {
 	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
 		name := folder + "/*"
 		if p.fold {
 			name = lower(name)
 		}
-		return !p.negated && p.elements[len(p.elements)-1] == "*" && p.match(split(name), true)
+		return !p.negated && p.elements[len(p.elements)-1] == "*" && p.match(treepath.Split(name), true)
 	})
 }
 
-// emptiesFromAbove returns a pattern such as /mnt/** that matches a folder and all in it, or "".
+// EmptiesFromAbove returns a pattern such as /mnt/** that matches a folder and all in it, or "".
 // A bare ** does not count: it is meant for the given folders.
-func (m *Matcher) emptiesFromAbove(folder string) string {
+func (m *Matcher) EmptiesFromAbove(folder string) string {
 	for i, p := range m.patterns {
 		one, later := Matcher{[]pattern{p}}, Matcher{m.patterns[i+1:]}
-		if p.stars && one.empties(folder) && !one.empties("") && one.matchItself(folder) && !later.selectsIn(folder) {
+		if p.stars && one.Empties(folder) && !one.Empties("") && one.MatchItself(folder) && !later.selectsIn(folder) {
 			return p.text
 		}
 	}
 	return ""
 }
 
-// takesBackIn reports whether a pattern that begins with ! could match something in a folder.
+// TakesBackIn reports whether a pattern that begins with ! could match something in a folder.
 // One that is not anchored could in every folder, and counts only with unanchored.
-func (m *Matcher) takesBackIn(folder string, unanchored bool) bool {
+func (m *Matcher) TakesBackIn(folder string, unanchored bool) bool {
 	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
 		name := folder
 		if p.fold {
 			name = lower(name)
 		}
-		return p.negated && (p.anchored || unanchored) && p.below(split(name))
+		return p.negated && (p.anchored || unanchored) && p.below(treepath.Split(name))
 	})
 }
 
@@ -168,19 +170,19 @@ func (m *Matcher) takesBackIn(folder string, unanchored bool) bool {
 func (m *Matcher) selectsIn(folder string) bool {
 	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
 		one := Matcher{[]pattern{p}}
-		return one.takesBackIn(folder, false) && (p.stars || len(p.elements) > len(split(folder)))
+		return one.TakesBackIn(folder, false) && (p.stars || len(p.elements) > len(treepath.Split(folder)))
 	})
 }
 
-// matchItself does not look at parents: for a walk that has left out what is in
+// MatchItself does not look at parents: for a walk that has left out what is in
 // excluded directories, and was told to go on in one of them.
-func (m *Matcher) matchItself(name string) bool { return m.match(name, true) }
+func (m *Matcher) MatchItself(name string) bool { return m.match(name, true) }
 
 func (m *Matcher) match(name string, whole bool) bool {
 	if m.Empty() {
 		return false
 	}
-	exact := split(name)
+	exact := treepath.Split(name)
 	var folded []string
 	meant := false
 	for i := range m.patterns {
@@ -191,7 +193,7 @@ func (m *Matcher) match(name string, whole bool) bool {
 		elements := exact
 		if p.fold {
 			if folded == nil {
-				folded = split(lower(name))
+				folded = treepath.Split(lower(name))
 			}
 			elements = folded
 		}
@@ -214,9 +216,9 @@ func (m *Matcher) Below(name string) bool {
 		if p.negated {
 			continue
 		}
-		elements := split(name)
+		elements := treepath.Split(name)
 		if p.fold {
-			elements = split(lower(name))
+			elements = treepath.Split(lower(name))
 		}
 		if p.below(elements) {
 			return true
@@ -318,14 +320,6 @@ func matchElement(pat, name string) bool {
 	}
 	ok, err := path.Match(pat, name)
 	return ok && err == nil
-}
-
-func split(name string) []string {
-	name = strings.Trim(name, "/")
-	if name == "" {
-		return nil
-	}
-	return strings.Split(name, "/")
 }
 
 // lower folds case; names that are not UTF-8 only in their ASCII letters, so that

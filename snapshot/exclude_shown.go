@@ -72,11 +72,11 @@ func (p *pattern) matches(element, name string) bool {
 // reads them: another reading would change which absent files count as deleted.
 func recordedMatcher(exact, folded []string) (*Matcher, error) {
 	m, err := NewMatcher(exact, folded)
-	return m.asRecorded(), err
+	return m.AsRecorded(), err
 }
 
-// asRecorded returns the patterns without their readings as shown. It is m if they have none.
-func (m *Matcher) asRecorded() *Matcher {
+// AsRecorded returns the patterns without their readings as shown. It is m if they have none.
+func (m *Matcher) AsRecorded() *Matcher {
 	if m == nil || !slices.ContainsFunc(m.patterns, func(p pattern) bool { return p.shown != nil }) {
 		return m
 	}
@@ -85,11 +85,4 @@ func (m *Matcher) asRecorded() *Matcher {
 		out.patterns[i].shown = nil
 	}
 	return out
-}
-
-// noteShown records an excluded path that the recorded patterns do not explain.
-func (r *archiving) noteShown(path string) {
-	if r.recorded != r.options.Exclude && !r.recorded.matchItself(path) {
-		r.omit(path)
-	}
 }

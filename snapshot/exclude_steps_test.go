@@ -3,6 +3,8 @@ package snapshot
 import (
 	"strings"
 	"testing"
+
+	"holdfast/snapshot/treepath"
 )
 
 func FuzzStepsAgreeWithMatch(f *testing.F) {
@@ -20,7 +22,7 @@ func FuzzStepsAgreeWithMatch(f *testing.F) {
 			return
 		}
 		state, at := m.Start(), ""
-		for _, name := range split(join(path)) {
+		for _, name := range treepath.Split(treepath.Join(path)) {
 			at += "/" + name
 			next, meant := m.Step(state, name)
 			if meant != m.Match(at) || meant && !state.Alive() {

@@ -5,6 +5,8 @@ import (
 	"path"
 	"strings"
 	"testing"
+
+	"holdfast/snapshot/treepath"
 )
 
 func matcher(t testing.TB, patterns ...string) *Matcher {
@@ -130,7 +132,7 @@ func FuzzMatcher(f *testing.F) {
 		p := m.patterns[0]
 		for _, whole := range []bool{false, true} {
 			want := false
-			elements := split(name)
+			elements := treepath.Split(name)
 			for i := 0; i <= len(elements); i++ {
 				want = want || slowMatch(&p, p.elements, elements[i:], whole)
 				if p.anchored {

@@ -1,11 +1,12 @@
 package snapshot
 
 import (
-	"fmt"
 	"iter"
 	"runtime"
 	"slices"
 	"strings"
+
+	"holdfast/snapshot/treepath"
 )
 
 // Unmatched returns the patterns that have matched nothing so far, as they were given.
@@ -24,43 +25,29 @@ func (m *Matcher) Unmatched() []string {
 	return out
 }
 
-// Rules returns what a user has given to leave something out, as texts.
-func (o ArchiveOptions) Rules() []string {
-	out := []string{fmt.Sprint(o.ExcludeCaches, o.OneFileSystem)}
-	if o.Exclude != nil {
-		for _, p := range o.Exclude.patterns {
-			out = append(out, fmt.Sprint(p.fold, p.text))
-		}
-	}
-	if o.IgnoreFile != "" {
-		out = append(out, "/"+o.IgnoreFile) // no marker has a slash
-	}
-	return append(out, o.ExcludeIfPresent...)
-}
-
-// lastMatch returns the pattern that decides about a path itself, as it was given.
-func (m *Matcher) lastMatch(path string) string {
+// LastMatch returns the pattern that decides about a path itself, as it was given.
+func (m *Matcher) LastMatch(path string) string {
 	for _, p := range slices.Backward(m.patterns) {
 		name := path
 		if p.fold {
 			name = lower(path)
 		}
-		if p.match(split(name), true) {
+		if p.match(treepath.Split(name), true) {
 			return p.text
 		}
 	}
 	return ""
 }
 
-// leftOut notes that nothing in the folder of that path will be asked for.
-func (m *Matcher) leftOut(path string) {
+// LeftOut notes that nothing in the folder of that path will be asked for.
+func (m *Matcher) LeftOut(path string) {
 	for p := range m.unusedIn(path) {
 		p.used.Store(true)
 	}
 }
 
-// asksAbout reports whether leftOut would note something if there is a folder at that path.
-func (m *Matcher) asksAbout(path string) bool {
+// AsksAbout reports whether leftOut would note something if there is a folder at that path.
+func (m *Matcher) AsksAbout(path string) bool {
 	for range m.unusedIn(path) {
 		return true
 	}
@@ -82,7 +69,7 @@ func (m *Matcher) unusedIn(path string) iter.Seq[*pattern] {
 			if p.fold {
 				name = lower(path)
 			}
-			if p.reaches(split(name)) && !yield(p) {
+			if p.reaches(treepath.Split(name)) && !yield(p) {
 				return
 			}
 		}
@@ -110,7 +97,7 @@ func (p *pattern) reaches(folder []string) bool {
 // path.
 func (m *Matcher) Enters(folder string) bool {
 	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
-		return p.anchored && !p.negated && p.reaches(split(folder)) && p.below(split(folder))
+		return p.anchored && !p.negated && p.reaches(treepath.Split(folder)) && p.below(treepath.Split(folder))
 	})
 }
 
@@ -142,7 +129,7 @@ func fromWindows(pattern string) string {
 func PatternFrom(dir, pattern string) string {
 	pattern = Typed(pattern)
 	rest, negated := strings.CutPrefix(pattern, "!")
-	at := split(PathIn(dir))
+	at := treepath.Split(PathIn(dir))
 	here := false
 	for {
 		if next, ok := strings.CutPrefix(rest, "./"); ok {
@@ -169,3 +156,28 @@ func PatternFrom(dir, pattern string) string {
 
 // literal writes a name as a pattern that matches it alone.
 var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
+
+// All yields the text of each pattern, and whether it ignores case. A nil Matcher has none.
+func (m *Matcher) All() iter.Seq2[string, bool] {
+	return func(yield func(string, bool) bool) {
+		if m == nil {
+			return
+		}
+		for _, p := range m.patterns {
+			if !yield(p.text, p.fold) {
+				return
+			}
+		}
+	}
+}
+
+// EndsIn reports whether the last element of some pattern matches name.
+func (m *Matcher) EndsIn(name string) bool {
+	return slices.ContainsFunc(m.patterns, func(p pattern) bool {
+		p.elements, p.anchored, p.stars = p.elements[len(p.elements)-1:], false, false
+		if p.fold {
+			return p.match([]string{lower(name)}, true)
+		}
+		return p.match([]string{name}, true)
+	})
+}

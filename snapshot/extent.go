@@ -36,8 +36,8 @@ func (n *Node) dataSize() (int64, error) {
 	return sum, nil
 }
 
-// pieces are the extents of the file's data; a file without holes is one piece.
-func (n *Node) pieces() []int64 {
+// Pieces are the extents of the file's data; a file without holes is one piece.
+func (n *Node) Pieces() []int64 {
 	switch {
 	case len(n.Extents) > 0:
 		return n.Extents
@@ -47,14 +47,18 @@ func (n *Node) pieces() []int64 {
 	return []int64{0, n.Size}
 }
 
-// extents collects the data of a sparse file in ascending order, and keeps at
+// Extents collects the data of a sparse file in ascending order, and keeps at
 // most maxExtents pieces by closing holes shorter than min.
-type extents struct {
+type Extents struct {
 	pairs []int64
 	least int64 // holes shorter than this are closed
 }
 
-func (e *extents) add(off, length int64) {
+// Pairs returns the pieces of data, as offsets and lengths.
+func (e *Extents) Pairs() []int64 { return e.pairs }
+
+// Add appends a piece of data, which must lie behind those added before.
+func (e *Extents) Add(off, length int64) {
 	if n := len(e.pairs); n > 0 {
 		end := e.pairs[n-2] + e.pairs[n-1]
 		if off-end < max(e.least, 1) {
@@ -69,20 +73,20 @@ func (e *extents) add(off, length int64) {
 }
 
 // close doubles the least hole until at most half of the pieces are left.
-func (e *extents) close() {
+func (e *Extents) close() {
 	for len(e.pairs) > maxExtents {
 		e.least = max(4096, 2*e.least)
 		old := e.pairs
 		e.pairs = old[:0]
 		for i := 0; i < len(old); i += 2 {
-			e.add(old[i], old[i+1])
+			e.Add(old[i], old[i+1])
 		}
 	}
 }
 
-// cut shortens the pieces to their first n bytes of data, and returns where the
+// CutExtents shortens the pieces to their first n bytes of data, and returns where the
 // file ends then.
-func cut(pairs []int64, n int64) (kept []int64, end int64) {
+func CutExtents(pairs []int64, n int64) (kept []int64, end int64) {
 	for i := 0; i < len(pairs) && n > 0; i += 2 {
 		take := min(n, pairs[i+1])
 		kept = append(kept, pairs[i], take)
@@ -90,4 +94,12 @@ func cut(pairs []int64, n int64) (kept []int64, end int64) {
 		n -= take
 	}
 	return kept, end
+}
+
+// SumLengths returns how much data is in pieces.
+func SumLengths(pairs []int64) (sum int64) {
+	for i := 1; i < len(pairs); i += 2 {
+		sum += pairs[i]
+	}
+	return sum
 }

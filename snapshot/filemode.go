@@ -11,7 +11,7 @@ func (n *Node) FileMode() fs.FileMode {
 		}
 	}
 	for _, kind := range []fs.FileMode{fs.ModeDir, fs.ModeSymlink, fs.ModeNamedPipe, fs.ModeSocket, fs.ModeDevice, fs.ModeDevice | fs.ModeCharDevice} {
-		if t, _ := typeOf(kind); t == n.Type {
+		if t, _ := TypeOf(kind); t == n.Type {
 			mode |= kind
 		}
 	}

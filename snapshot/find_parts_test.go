@@ -1,4 +1,4 @@
-package snapshot
+package snapshot_test
 
 import (
 	"context"
@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"holdfast/seal"
+	"holdfast/snapshot"
+	"holdfast/snapshot/snapshottest"
 )
 
 type treeCounter struct {
-	Source
+	snapshot.Source
 	read map[seal.ChunkID]bool
 }
 
@@ -19,20 +21,20 @@ func (c treeCounter) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error) 
 }
 
 func TestFindReadsFewPartsOfALargeDirectory(t *testing.T) {
-	m := newMemStore()
-	top := m.tree(t, numbered(12000)...)
-	tree, err := ParseTree(m.trees[top])
+	m := snapshottest.NewMemStore()
+	top := m.PutTree(t, snapshottest.Numbered(12000)...)
+	tree, err := snapshot.ParseTree(m.Trees[top])
 	if err != nil || len(tree.Parts) < 20 {
 		t.Fatalf("%d parts: %v", len(tree.Parts), err)
 	}
 	for _, id := range tree.Parts {
-		part, _ := ParseTree(m.trees[id])
-		for _, n := range []Node{part.Nodes[0], part.Nodes[len(part.Nodes)-1]} {
-			name, src := string(n.Name), treeCounter{m.source(), map[seal.ChunkID]bool{}}
-			if got, err := Find(t.Context(), src, top, name); err != nil || string(got.Name) != name || len(src.read) > 8 {
+		part, _ := snapshot.ParseTree(m.Trees[id])
+		for _, n := range []snapshot.Node{part.Nodes[0], part.Nodes[len(part.Nodes)-1]} {
+			name, src := string(n.Name), treeCounter{m.Source(), map[seal.ChunkID]bool{}}
+			if got, err := snapshot.Find(t.Context(), src, top, name); err != nil || string(got.Name) != name || len(src.read) > 8 {
 				t.Fatalf("%s: %v, after %d objects", name, err, len(src.read))
 			}
-			if _, err := Find(t.Context(), src, top, name+"!"); !errors.Is(err, ErrNotFound) {
+			if _, err := snapshot.Find(t.Context(), src, top, name+"!"); !errors.Is(err, snapshot.ErrNotFound) {
 				t.Fatalf("after %s: %v", name, err)
 			}
 		}

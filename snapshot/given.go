@@ -49,9 +49,9 @@ func topmost(folders []string) []string {
 	})
 }
 
-// absolute returns a path without "..". Where that leads out of a folder which a link has led
+// Absolute returns a path without "..". Where that leads out of a folder which a link has led
 // into, the system finds something else than the names alone tell: that is meant.
-func absolute(path string) (string, error) {
+func Absolute(path string) (string, error) {
 	abs, err := filepath.Abs(path)
 	if err != nil || !slices.Contains(strings.Split(filepath.ToSlash(path), "/"), "..") {
 		return abs, err

@@ -3,11 +3,9 @@ package snapshot
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 )
 
-// CheckDelete returns why the snapshot must not be restored with RestoreOptions.Delete: it lacks
+// CheckDelete returns why the snapshot must not be restored with restorer.Options.Delete: it lacks
 // files that existed at the time of the backup, and the restore would remove them. It returns nil
 // if deleting is safe.
 func (s Snapshot) CheckDelete() error {
@@ -18,99 +16,10 @@ func (s Snapshot) CheckDelete() error {
 		return fmt.Errorf("%q was empty during the backup, perhaps an unmounted disk, and would be emptied", s.Emptied[0])
 	case s.Within:
 		return errors.New("it was made from a list of files, and does not cover everything in their folders")
-	case s.Omitted != nil && s.Omitted.isIncomplete():
+	case s.Omitted != nil && s.Omitted.IsIncomplete():
 		return errors.New("the backup excluded more paths than it could record, so excluded files cannot be told from new ones")
 	case s.Stats.Unread > int64(len(s.Unread)):
 		return fmt.Errorf("the backup could not read %d files, and did not record all their names", s.Stats.Unread)
 	}
 	return nil
-}
-
-// ErrExclusionsUnknown says that a snapshot does not record what its backup left out, as one from restic.
-var ErrExclusionsUnknown = errors.New("it does not record what its backup excluded, so such files would be deleted")
-
-// CheckExclusions returns ErrExclusionsUnknown if Delete cannot tell the files that the backup excluded from new ones,
-// and the options do not supply that.
-//
-// SPEC: `--delete` refuses a snapshot whose exclusions are unknown, until the user gives them or says that there were none.
-func (s Snapshot) CheckExclusions(o RestoreOptions) error {
-	isKnown := s.Omitted != nil || len(s.Paths) == 0 // a bucket has no paths, and leaves nothing out
-	isSupplied := o.NothingExcluded || !o.Exclude.Empty()
-	if isKnown || isSupplied {
-		return nil
-	}
-	return ErrExclusionsUnknown
-}
-
-// UnreadIn counts the items at or below sub that the backup could not read and the patterns of o
-// select, and returns the first. Items whose names were not recorded count only in a restore of
-// everything.
-func (s Snapshot) UnreadIn(sub string, o RestoreOptions) (count int64, first Unread) {
-	wanted := s.UnreadWanted(sub, o)
-	if count = int64(len(wanted)); count == 0 {
-		return 0, first
-	}
-	if strings.TrimSuffix(sub, "/") == "" && o.Include.Empty() && o.Exclude.Empty() {
-		count = max(count, s.Stats.Unread-s.Stats.Attributes)
-	}
-	return count, wanted[0]
-}
-
-// UnreadWanted returns those items of UnreadIn that the snapshot names.
-func (s Snapshot) UnreadWanted(sub string, o RestoreOptions) []Unread {
-	return slices.DeleteFunc(slices.Clone(s.Unread), func(u Unread) bool {
-		rel, in := strings.CutPrefix(string(u.Path), strings.TrimSuffix(sub, "/"))
-		return !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) && !o.Include.Enters(rel) || o.Exclude.Excludes(rel)
-	})
-}
-
-// MayLack reports whether the backup is known to have missed something that a restore of sub with the
-// patterns of o wants, or does not name all that it missed.
-func (s Snapshot) MayLack(sub string, o RestoreOptions) bool {
-	_, more := s.Missing()
-	_, around := s.UnreadAround(sub, o)
-	return more || around || s.Partial || len(s.UnreadWanted(sub, o)) > 0 || s.emptiedIn(sub, o, o.Include.Below)
-}
-
-// UnreadAround returns the first item below sub that the backup could not read and that, if it was a
-// folder, may have held what the patterns of o select: one such as *.pdf matches anywhere.
-func (s Snapshot) UnreadAround(sub string, o RestoreOptions) (first Unread, found bool) {
-	for _, u := range s.Unread {
-		rel, in := strings.CutPrefix(string(u.Path), strings.TrimSuffix(sub, "/"))
-		if in && strings.HasPrefix(rel, "/") && !u.Attributes && o.Include.Below(rel) && !o.Exclude.Excludes(rel) {
-			return u, true
-		}
-	}
-	return Unread{}, false
-}
-
-// EmptiedIn reports whether a restore of sub with the patterns of o touches a source that was empty
-// during the backup and held files before, or may do so.
-func (s Snapshot) EmptiedIn(sub string, o RestoreOptions) bool {
-	return s.emptiedIn(sub, o, o.Include.Enters)
-}
-
-func (s Snapshot) emptiedIn(sub string, o RestoreOptions, selectsIn func(folder string) bool) bool {
-	return s.EmptiedMore() || slices.ContainsFunc(s.Emptied, func(p []byte) bool {
-		at := PathIn(string(p))
-		rel, in := strings.CutPrefix(at, strings.TrimSuffix(sub, "/"))
-		if !in || !strings.HasPrefix(rel, "/") {
-			return at == sub || strings.HasPrefix(sub, at+"/")
-		}
-		return (o.Include.Empty() || o.Include.Match(rel) || selectsIn(rel)) && !o.Exclude.Excludes(rel)
-	})
-}
-
-// Limit returns options that tell a restore what the backup covered, so that Delete spares the rest.
-// With them a Restorer also applies CheckDelete and CheckLayout.
-func (s Snapshot) Limit(o RestoreOptions) RestoreOptions {
-	o.Paths, o.Unread, o.Omitted = nil, nil, s.Omitted
-	o.of, o.Started = &s, s.Span().From.Time()
-	for _, p := range s.Paths {
-		o.Paths = append(o.Paths, string(p))
-	}
-	for _, u := range s.Unread {
-		o.Unread = append(o.Unread, string(u.Path))
-	}
-	return o
 }

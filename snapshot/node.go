@@ -29,13 +29,13 @@ const (
 
 // Limits on what a node may say.
 const (
-	maxName      = 4096
+	MaxName      = 4096
 	maxTarget    = 64 << 10
-	maxOwner     = 256
-	maxXattrName = 1024
-	maxXattrs    = 1 << 20 // names and values of one node together
+	MaxOwner     = 256
+	MaxXattrName = 1024
+	MaxXattrs    = 1 << 20 // names and values of one node together
 	maxMode      = 0o7777
-	maxID        = 1<<32 - 1
+	MaxID        = 1<<32 - 1
 )
 
 // Time is seconds and nanoseconds since 1970.
@@ -103,16 +103,16 @@ func (n *Node) Hole() bool {
 	return n.Type == File && n.Size > 0 && len(n.Content) == 0 && len(n.List) == 0
 }
 
-// linkKey is equal for names that may be restored as one file. Link alone does not tell: shares repeat
+// LinkKey is equal for names that may be restored as one file. Link alone does not tell: shares repeat
 // inode numbers, and disks reuse them during a backup.
-func (n *Node) linkKey() [32]byte {
-	body := n.body()
-	m := Node{Link: n.Link, Content: body[:], Mode: n.Mode, UID: n.UID, GID: n.GID, Xattrs: n.ownXattrs()}
+func (n *Node) LinkKey() [32]byte {
+	body := n.Body()
+	m := Node{Link: n.Link, Content: body[:], Mode: n.Mode, UID: n.UID, GID: n.GID, Xattrs: n.OwnXattrs()}
 	return blake3.Sum256(wire.MustEncode(m))
 }
 
-// body is a digest of a node's type and content.
-func (n *Node) body() [32]byte {
+// Body is a digest of a node's type and content.
+func (n *Node) Body() [32]byte {
 	m := Node{Type: n.Type, Size: n.Size, Content: n.Content, List: n.List,
 		Extents: n.Extents, Target: n.Target, Dev: n.Dev}
 	return blake3.Sum256(wire.MustEncode(m))
@@ -139,7 +139,7 @@ func clip(p []byte) []byte { return p[:min(len(p), 80)] }
 
 func checkName(n *Node) string {
 	switch {
-	case len(n.Name) == 0 || len(n.Name) > maxName:
+	case len(n.Name) == 0 || len(n.Name) > MaxName:
 		return "name is empty or too long"
 	case bytes.ContainsAny(n.Name, "/\x00"):
 		return "name is not one path element"
@@ -155,9 +155,9 @@ func checkMeta(n *Node) string {
 		return "mode has other bits than permissions"
 	case !n.MTime.valid() || !n.CTime.valid():
 		return "nanoseconds out of range"
-	case n.UID < 0 || n.UID > maxID || n.GID < 0 || n.GID > maxID:
+	case n.UID < 0 || n.UID > MaxID || n.GID < 0 || n.GID > MaxID:
 		return "owner out of range"
-	case len(n.User) > maxOwner || len(n.Group) > maxOwner:
+	case len(n.User) > MaxOwner || len(n.Group) > MaxOwner:
 		return "owner's name too long"
 	case !utf8.ValidString(n.User) || !utf8.ValidString(n.Group) || strings.ContainsRune(n.User+n.Group, 0):
 		return "owner's name is not text"
@@ -196,7 +196,7 @@ func checkFields(n *Node) string {
 // reports whether nothing was lost.
 func (n *Node) FitXattrs() (whole bool) {
 	var kept []Xattr
-	whole, room := true, maxXattrs
+	whole, room := true, MaxXattrs
 	for _, x := range n.Xattrs {
 		switch size, last := len(x.Name)+len(x.Value), len(kept)-1; {
 		case last >= 0 && bytes.Equal(kept[last].Name, x.Name):
@@ -212,7 +212,7 @@ func (n *Node) FitXattrs() (whole bool) {
 }
 
 func (x Xattr) validName() bool {
-	return len(x.Name) > 0 && len(x.Name) <= maxXattrName && bytes.IndexByte(x.Name, 0) < 0
+	return len(x.Name) > 0 && len(x.Name) <= MaxXattrName && bytes.IndexByte(x.Name, 0) < 0
 }
 
 func checkXattrs(n *Node) string {
@@ -222,7 +222,7 @@ func checkXattrs(n *Node) string {
 		switch {
 		case !x.validName():
 			return "name of an extended attribute"
-		case total > maxXattrs:
+		case total > MaxXattrs:
 			return "extended attributes too large"
 		case i > 0 && bytes.Compare(n.Xattrs[i-1].Name, x.Name) >= 0:
 			return "extended attributes out of order or twice"

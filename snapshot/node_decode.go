@@ -9,7 +9,7 @@ import "bytes"
 // smallestNode is below the length of any encoded node.
 const smallestNode = 24
 
-// decodeOwnNodes returns the nodes of a tree object, unchecked, if p is exactly what a dirWriter makes of them.
+// decodeOwnNodes returns the nodes of a tree object, unchecked, if p is exactly what a DirWriter makes of them.
 func decodeOwnNodes(p []byte) ([]Node, bool) {
 	rest, ok := bytes.CutPrefix(p, []byte(nodesStart))
 	r := nodeReader{rest: rest}

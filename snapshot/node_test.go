@@ -22,7 +22,7 @@ func TestNodeValidate(t *testing.T) {
 	id := seal.ChunkID{1}
 	bad := map[string]func(*Node){
 		"no name":              func(n *Node) { n.Name = nil },
-		"long name":            func(n *Node) { n.Name = bytes.Repeat([]byte("x"), maxName+1) },
+		"long name":            func(n *Node) { n.Name = bytes.Repeat([]byte("x"), MaxName+1) },
 		"slash":                func(n *Node) { n.Name = []byte("a/b") },
 		"zero byte":            func(n *Node) { n.Name = []byte("a\x00b") },
 		"dot":                  func(n *Node) { n.Name = []byte(".") },
@@ -35,7 +35,7 @@ func TestNodeValidate(t *testing.T) {
 		"negative nanoseconds": func(n *Node) { n.CTime[1] = -1 },
 		"negative owner":       func(n *Node) { n.UID = -1 },
 		"large group":          func(n *Node) { n.GID = 1 << 32 },
-		"user name":            func(n *Node) { n.User = strings.Repeat("u", maxOwner+1) },
+		"user name":            func(n *Node) { n.User = strings.Repeat("u", MaxOwner+1) },
 		"group name":           func(n *Node) { n.Group = "\xff" },
 		"zero in user":         func(n *Node) { n.User = "a\x00" },
 		"negative size":        func(n *Node) { n.Size = -1 },
@@ -65,7 +65,7 @@ func TestNodeValidate(t *testing.T) {
 		"nameless attribute":   func(n *Node) { n.Xattrs = []Xattr{{}} },
 		"unsorted attributes":  func(n *Node) { n.Xattrs = []Xattr{{Name: []byte("b")}, {Name: []byte("a")}} },
 		"attribute twice":      func(n *Node) { n.Xattrs = []Xattr{{Name: []byte("b")}, {Name: []byte("b")}} },
-		"large attributes":     func(n *Node) { n.Xattrs = []Xattr{{Name: []byte("b"), Value: make([]byte, maxXattrs)}} },
+		"large attributes":     func(n *Node) { n.Xattrs = []Xattr{{Name: []byte("b"), Value: make([]byte, MaxXattrs)}} },
 	}
 	n := goodFile()
 	if err := n.Validate(); err != nil {
@@ -124,11 +124,11 @@ func TestTime(t *testing.T) {
 func TestNodeBody(t *testing.T) {
 	a, b := goodFile(), goodFile()
 	b.Name, b.UID, b.MTime, b.Mode = []byte("b"), 7, Time{9, 9}, 0
-	if a.body() != b.body() {
+	if a.Body() != b.Body() {
 		t.Error("names of one file differ")
 	}
 	b.Content = AppendRow(nil, Row{seal.ChunkID{2}, 5})
-	if a.body() == b.body() {
+	if a.Body() == b.Body() {
 		t.Error("other content, same body")
 	}
 }

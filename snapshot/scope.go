@@ -1,12 +1,39 @@
 package snapshot
 
 import (
-	"iter"
 	"maps"
 	"path"
 	"slices"
 	"strings"
+
+	"holdfast/snapshot/treepath"
 )
+
+// This file holds the rule of when a newer snapshot proves that a file of an older one was deleted.
+
+// Relisted returns the given paths of either snapshot that lie in the older one's, and that s has
+// listed. There are none if s does not record all that it lacks.
+func (s Snapshot) Relisted(older Snapshot) (paths []string) {
+	if _, more := s.Missing(); more || s.Partial || s.Within || s.Omitted == nil {
+		return nil
+	}
+	now, then := s.Scope(), older.Scope()
+	for _, p := range slices.Concat(now.sorted, then.sorted) {
+		if then.InGiven(p) && now.Listed(p) {
+			paths = append(paths, p)
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// Disks returns a scope in which mount points count as given paths.
+func (s Snapshot) Disks() Scope {
+	if s.Omitted != nil {
+		s.Paths = slices.Concat(s.Paths, s.Omitted.Mounts)
+	}
+	return s.Scope()
+}
 
 // Scope tells which paths a backup set out to store. Only inside it does a path's absence from the
 // snapshot mean that the path did not exist, or is listed as unread. Its methods take paths in the
@@ -16,29 +43,35 @@ type Scope struct {
 	sorted   []string // the given paths
 	omitted  map[string]bool
 	exclude  *Matcher
-	markers  []tagRule
+	markers  []TagRule
 	ignoring *ignoreScope // nil without ignore files
 	recorded bool         // the snapshot has an Omitted
 	unsure   bool         // which is truncated or invalid
 }
 
-// Scope returns the scope of the backup. With Within it is that of the enclosing folders.
-func (s Snapshot) Scope() Scope { return newScope(texts(s.Paths), s.Omitted) }
+// Given returns the set of the given paths, which the caller must not change.
+func (s Scope) Given() map[string]bool { return s.given }
 
-// newScope takes the paths as they were given; none stand for the root. The record may be nil.
-func newScope(paths []string, o *Omitted) Scope {
-	s := Scope{given: pathSet(paths), recorded: o != nil}
+// Markers returns the rules that left out folders by a file in them.
+func (s Scope) Markers() []TagRule { return s.markers }
+
+// Scope returns the scope of the backup. With Within it is that of the enclosing folders.
+func (s Snapshot) Scope() Scope { return NewScope(Texts(s.Paths), s.Omitted) }
+
+// NewScope takes the paths as they were given; none stand for the root. The record may be nil.
+func NewScope(paths []string, o *Omitted) Scope {
+	s := Scope{given: PathSet(paths), recorded: o != nil}
 	if len(paths) == 0 {
 		s.given[""] = true
 	}
 	s.sorted = slices.Sorted(maps.Keys(s.given))
 	if o != nil {
 		var badPattern, badMarker error
-		s.omitted = pathSet(texts(o.Paths))
-		s.exclude, badPattern = recordedMatcher(texts(o.Exclude), texts(o.IExclude))
-		s.markers, badMarker = tagRules(ArchiveOptions{ExcludeIfPresent: texts(o.Markers)})
+		s.omitted = PathSet(Texts(o.Paths))
+		s.exclude, badPattern = recordedMatcher(Texts(o.Exclude), Texts(o.IExclude))
+		s.markers, badMarker = TagRules(Texts(o.Markers), false)
 		s.ignoring = newIgnoreScope(o)
-		s.unsure = o.isIncomplete() || badPattern != nil || badMarker != nil
+		s.unsure = o.IsIncomplete() || badPattern != nil || badMarker != nil
 	}
 	return s
 }
@@ -46,28 +79,29 @@ func newScope(paths []string, o *Omitted) Scope {
 // Covers reports whether the backup was to read the file, or list the folder, at a path.
 func (s Scope) Covers(at string) bool {
 	marker := false // the previous step was a marker, which is stored in an omitted folder
-	for p := range upward(join(at)) {
+	for p := range treepath.Upward(treepath.Join(at)) {
 		switch {
 		case s.omitted[p] && !marker:
 			return false
 		case s.given[p]:
-			return !s.ignores(join(at))
-		case s.exclude.matchItself(p):
+			return !s.ignores(treepath.Join(at))
+		case s.exclude.MatchItself(p):
 			return false
 		}
-		marker = slices.ContainsFunc(s.markers, func(t tagRule) bool { return t.name == path.Base(p) })
+		marker = slices.ContainsFunc(s.markers, func(t TagRule) bool { return t.name == path.Base(p) })
 	}
 	return false
 }
 
 // Omits reports whether a path lies in a given one, and all of it was deliberately left out.
 func (s Scope) Omits(at string) bool {
-	at = join(at)
-	return s.inGiven(at) && !s.leads(at) && !s.Covers(at)
+	at = treepath.Join(at)
+	return s.InGiven(at) && !s.Leads(at) && !s.Covers(at)
 }
 
-func (s Scope) inGiven(at string) bool {
-	for p := range upward(at) {
+// InGiven reports whether at is a given path, or lies below one.
+func (s Scope) InGiven(at string) bool {
+	for p := range treepath.Upward(at) {
 		if s.given[p] {
 			return true
 		}
@@ -76,50 +110,35 @@ func (s Scope) inGiven(at string) bool {
 }
 
 // Names reports whether a path was given or leads to one that was: a backup follows links there.
-func (s Scope) Names(at string) bool { return s.given[at] || s.leads(at) }
+func (s Scope) Names(at string) bool { return s.given[at] || s.Leads(at) }
 
-// onTheWay reports whether a folder is stored only because it leads to a given path.
-func (s Scope) onTheWay(at string) bool { return s.leads(at) && !s.given[at] && !s.Covers(at) }
+// OnTheWay reports whether a folder is stored only because it leads to a given path.
+func (s Scope) OnTheWay(at string) bool { return s.Leads(at) && !s.given[at] && !s.Covers(at) }
 
-// listed reports whether the backup is known to have listed a folder. Without a record, a folder
+// Listed reports whether the backup is known to have listed a folder. Without a record, a folder
 // between two given paths may have been a link or a mount that was only passed through.
-func (s Scope) listed(at string) bool {
-	return !s.unsure && s.Covers(at) && (s.recorded || s.given[at] || !s.leads(at))
+func (s Scope) Listed(at string) bool {
+	return !s.unsure && s.Covers(at) && (s.recorded || s.given[at] || !s.Leads(at))
 }
 
-// marks reports whether the backup would leave out the content of a folder for a marker in it.
-func (s Scope) marks(f *folder) bool {
-	return slices.ContainsFunc(s.markers, func(t tagRule) bool { return t.in(f) })
-}
-
-// upward yields a path as join writes it, then each folder above it; the root is empty.
-func upward(at string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for i := len(at); i >= 0; i-- {
-			if (i == len(at) || at[i] == '/') && !yield(at[:i]) {
-				return
-			}
-		}
-	}
-}
-
-// pathSet holds absolute paths as they are in snapshots.
-func pathSet(paths []string) map[string]bool {
+// PathSet holds absolute paths as they are in snapshots.
+func PathSet(paths []string) map[string]bool {
 	set := make(map[string]bool, len(paths))
 	for _, p := range paths {
-		set[sourcePath(p)] = true
+		set[SourcePath(p)] = true
 	}
 	return set
 }
 
-// leads reports whether a folder lies above a given path. Such folders are not listed: a hostile
+// Leads reports whether a folder lies above a given path. Such folders are not listed: a hostile
 // snapshot can name a path with millions of them.
-func (s Scope) leads(at string) bool {
+func (s Scope) Leads(at string) bool {
 	i, _ := slices.BinarySearch(s.sorted, at+"/")
 	return i < len(s.sorted) && strings.HasPrefix(s.sorted[i], at+"/")
 }
 
-func texts(items [][]byte) []string {
+// Texts converts the byte strings of a snapshot to strings.
+func Texts(items [][]byte) []string {
 	out := make([]string, len(items))
 	for i, p := range items {
 		out[i] = string(p)
@@ -127,9 +146,11 @@ func texts(items [][]byte) []string {
 	return out
 }
 
-// Scope returns the scope of a backup of some paths, as far as it is known before the walk: by the paths and patterns.
-func (o ArchiveOptions) Scope(paths []string) Scope {
-	var record omissions
-	record.rules(o.Exclude, nil)
-	return newScope(paths, &record.Omitted)
+// This file holds the rule of which items of an older snapshot a newer one supplies.
+
+// Common returns the given paths of either scope that lie in a given path of the other.
+func (s Scope) Common(other Scope) []string {
+	paths := slices.DeleteFunc(slices.Concat(s.sorted, other.sorted), func(p string) bool { return !s.InGiven(p) || !other.InGiven(p) })
+	slices.Sort(paths)
+	return slices.Compact(paths)
 }

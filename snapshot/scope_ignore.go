@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"holdfast/snapshot/ignorefile"
+	"holdfast/snapshot/treepath"
 )
 
 // This file tells what the ignore files of a backup have left out. It uses the patterns that the snapshot has recorded,
@@ -20,8 +21,8 @@ type IgnoreFile struct {
 
 func (f IgnoreFile) folder() string { return strings.TrimSuffix(string(f.Folder), "/") }
 
-// below returns the rules in the file's folder.
-func (f IgnoreFile) below(above *ignorefile.Rules) (*ignorefile.Rules, error) {
+// Below returns the rules in the file's folder.
+func (f IgnoreFile) Below(above *ignorefile.Rules) (*ignorefile.Rules, error) {
 	if len(f.Patterns) == 0 {
 		return nil, nil
 	}
@@ -75,8 +76,8 @@ func (s Scope) ignores(at string) bool {
 	return s.ignoring.moreByType || s.ignoring.byType[at]
 }
 
-// wouldIgnore reports whether ignore files would have left out something of a known type.
-func (s Scope) wouldIgnore(at string, isFolder bool) bool {
+// WouldIgnore reports whether ignore files would have left out something of a known type.
+func (s Scope) WouldIgnore(at string, isFolder bool) bool {
 	if s.ignoring == nil {
 		return false
 	}
@@ -109,7 +110,7 @@ func (s Scope) ignoredAs(at string) (asFolder, asFile bool) {
 
 // ignoreFilesAbove returns those from the nearest given folder down to a path.
 func (s Scope) ignoreFilesAbove(at string) (files []IgnoreFile) {
-	for p := range upward(at) {
+	for p := range treepath.Upward(at) {
 		if f, found := s.ignoring.files[p]; found && p != at {
 			files = append(files, f)
 		}
@@ -130,7 +131,7 @@ func (s *ignoreScope) rulesOf(files []IgnoreFile) (rules *ignorefile.Rules, err 
 			rules = known
 			continue
 		}
-		if rules, err = f.below(rules); err != nil {
+		if rules, err = f.Below(rules); err != nil {
 			return nil, err
 		}
 		if len(s.compiled) == mostCompiled {

@@ -30,7 +30,7 @@ const (
 	MaxNames   = 4 << 20
 	maxTags    = 1000
 	maxText    = 1024
-	maxUnreads = 1 << 20 // bytes of the paths that are named
+	MaxUnreads = 1 << 20 // bytes of the paths that are named
 )
 
 // Stats counts what is in a snapshot.
@@ -111,9 +111,9 @@ type Snapshot struct {
 // Span returns from when to when files were read for this snapshot, on the device's clock:
 // from start to end, or longer if the clock was changed meanwhile.
 func (s Snapshot) Span() Span {
-	span := Span{s.Time, s.Time}.with(s.End)
+	span := Span{s.Time, s.Time}.Including(s.End)
 	if s.Read != ([2]Time{}) {
-		span = span.with(s.Read[0]).with(s.Read[1])
+		span = span.Including(s.Read[0]).Including(s.Read[1])
 	}
 	return span
 }
@@ -253,7 +253,7 @@ func AbsolutePaths(paths []string) ([]string, error) {
 	seen, spelled := make(map[string]bool, len(paths)), spellings{}
 	out := make([]string, 0, len(paths))
 	for _, p := range paths {
-		abs, err := absolute(p)
+		abs, err := Absolute(p)
 		if err != nil {
 			return nil, fmt.Errorf("make %q absolute: %w", p, err)
 		}

@@ -12,13 +12,13 @@ import (
 	"holdfast/seal"
 )
 
-func testLane() ident.PrivateKey { return ident.NewPrivateKey([32]byte{1, 2, 3}) }
+func SampleLane() ident.PrivateKey { return ident.NewPrivateKey([32]byte{1, 2, 3}) }
 
-func testSnapshot() Snapshot {
+func SampleSnapshot() Snapshot {
 	return Snapshot{
 		V:       1,
 		Vault:   ident.SumDagCBOR([]byte("vault")),
-		Lane:    testLane().Public(),
+		Lane:    SampleLane().Public(),
 		Host:    "shop-1",
 		User:    "backup",
 		Paths:   [][]byte{[]byte("/srv/shop"), {'/', 0xff}},
@@ -35,8 +35,8 @@ func testSnapshot() Snapshot {
 }
 
 func TestSignVerifySnapshot(t *testing.T) {
-	want := testSnapshot()
-	signed, err := SignSnapshot(testLane(), want)
+	want := SampleSnapshot()
+	signed, err := SignSnapshot(SampleLane(), want)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,13 +66,13 @@ func TestSignVerifySnapshot(t *testing.T) {
 	// A lane that signs a snapshot in another's name, or for another vault.
 	foreign := want
 	foreign.Lane = other.Public()
-	signed = testLane().Sign(Label, want.Vault, wire.MustEncode(foreign))
+	signed = SampleLane().Sign(Label, want.Vault, wire.MustEncode(foreign))
 	if _, err := VerifySnapshot(signed, want.Lane, want.Vault); !errors.Is(err, ErrSnapshot) {
 		t.Errorf("a foreign lane inside: %v", err)
 	}
 	foreign = want
 	foreign.Vault = ident.SumDagCBOR([]byte("another"))
-	signed = testLane().Sign(Label, want.Vault, wire.MustEncode(foreign))
+	signed = SampleLane().Sign(Label, want.Vault, wire.MustEncode(foreign))
 	if _, err := VerifySnapshot(signed, want.Lane, want.Vault); !errors.Is(err, ErrSnapshot) {
 		t.Errorf("a foreign vault inside: %v", err)
 	}
@@ -90,16 +90,16 @@ func TestSnapshotRefuses(t *testing.T) {
 		"object":          func(s *Snapshot) { s.Object = ident.SumDagCBOR(nil) },
 		"negative counts": func(s *Snapshot) { s.Stats.Stored = -1 },
 	} {
-		s := testSnapshot()
+		s := SampleSnapshot()
 		spoil(&s)
 		if _, err := ParseSnapshot(wire.MustEncode(s)); !errors.Is(err, ErrSnapshot) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if _, err := SignSnapshot(testLane(), s); !errors.Is(err, ErrSnapshot) {
+		if _, err := SignSnapshot(SampleLane(), s); !errors.Is(err, ErrSnapshot) {
 			t.Errorf("%s signed: %v", name, err)
 		}
 	}
-	s := testSnapshot()
+	s := SampleSnapshot()
 	s.V = 2
 	if _, err := ParseSnapshot(wire.MustEncode(s)); !errors.Is(err, wire.ErrVersion) {
 		t.Errorf("another version: %v", err)
@@ -111,7 +111,7 @@ func TestSnapshotRefuses(t *testing.T) {
 
 // Optional fields may all be absent.
 func TestSnapshotMinimal(t *testing.T) {
-	s := Snapshot{V: 1, Vault: ident.SumDagCBOR(nil), Lane: testLane().Public(), Refs: ident.SumDagCBOR(nil), Root: seal.ChunkID{1}}
+	s := Snapshot{V: 1, Vault: ident.SumDagCBOR(nil), Lane: SampleLane().Public(), Refs: ident.SumDagCBOR(nil), Root: seal.ChunkID{1}}
 	if _, err := ParseSnapshot(wire.MustEncode(s)); err != nil {
 		t.Fatal(err)
 	}
@@ -155,9 +155,9 @@ func TestAbsolutePaths(t *testing.T) {
 }
 
 func FuzzParseSnapshot(f *testing.F) {
-	f.Add(wire.MustEncode(testSnapshot()))
+	f.Add(wire.MustEncode(SampleSnapshot()))
 	f.Add(wire.MustEncode(carriedSnapshot()))
-	record := testSnapshot()
+	record := SampleSnapshot()
 	record.Retag = []Retag{{Of: "9e07", Lane: record.Lane, Add: []string{"a"}, Remove: []string{"b"}}}
 	f.Add(wire.MustEncode(record))
 	f.Fuzz(func(t *testing.T, p []byte) {

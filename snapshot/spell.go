@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/visible"
 	"holdfast/seal"
+	"holdfast/snapshot/treepath"
 )
 
 // ErrSpelling says that a path is not in a tree as it was typed, and looks like several that are.
@@ -37,8 +38,8 @@ func (s Snapshot) Spell(ctx context.Context, src Source, path string) (string, e
 	} else if visible.Unmistakable(path) {
 		return path, nil
 	}
-	names, tree := split(join(path)), s.Root
-	for i, text := range names[:min(len(names), maxDepth)] {
+	names, tree := treepath.Split(treepath.Join(path)), s.Root
+	for i, text := range names[:min(len(names), MaxDepth)] {
 		n, err := lookIn(ctx, src, tree, text)
 		if errors.Is(err, ErrNotFound) {
 			n, err = s.lookAlike(ctx, src, tree, text)
@@ -58,15 +59,15 @@ func (s Snapshot) Spell(ctx context.Context, src Source, path string) (string, e
 
 // lookAlike returns the one node of a folder whose name a text shows.
 func (s Snapshot) lookAlike(ctx context.Context, src Source, tree seal.ChunkID, text string) (found *Node, err error) {
-	d, err := newDirReader(ctx, src, tree, 0)
+	d, err := NewDirReader(ctx, src, tree, 0)
 	if err != nil {
 		return nil, err
 	}
 	for {
-		switch n, err := d.read(ctx); {
-		case isEnd(err) && found == nil:
+		switch n, err := d.Read(ctx); {
+		case IsEnd(err) && found == nil:
 			return nil, ErrNotFound
-		case isEnd(err):
+		case IsEnd(err):
 			return found, nil
 		case err != nil:
 			return nil, err

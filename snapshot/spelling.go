@@ -50,16 +50,16 @@ func (known spellings) of(path string) string {
 	return filepath.Join(known[dir], nameOnDisk(path))
 }
 
-// onDisk returns a matcher whose patterns from the root spell their folders as the disk does, up to the
+// OnDisk returns a matcher whose patterns from the root spell their folders as the disk does, up to the
 // first wildcard. The two matchers share the record of which patterns were used.
-func (m *Matcher) onDisk(given *sources) *Matcher {
+func (m *Matcher) OnDisk(volumes []Volume) *Matcher {
 	if !ignoresCase || m.Empty() {
 		return m
 	}
 	out := &Matcher{slices.Clone(m.patterns)}
 	for i, p := range out.patterns {
-		for _, volume := range given.sorted() {
-			if p.anchored && !p.fold && strings.EqualFold(volume.name, p.elements[0]) {
+		for _, volume := range volumes {
+			if p.anchored && !p.fold && strings.EqualFold(volume.Name, p.elements[0]) {
 				out.patterns[i] = p.onVolume(volume)
 			}
 		}
@@ -67,9 +67,9 @@ func (m *Matcher) onDisk(given *sources) *Matcher {
 	return out
 }
 
-func (p pattern) onVolume(volume *sources) pattern {
-	spelled, at := slices.Clone(p.elements), volume.path
-	spelled[0] = volume.name
+func (p pattern) onVolume(volume Volume) pattern {
+	spelled, at := slices.Clone(p.elements), volume.Path
+	spelled[0] = volume.Name
 	for i := 1; i < len(spelled); i++ {
 		name := unescaped.Replace(spelled[i])
 		if literal.Replace(name) != spelled[i] {
@@ -89,3 +89,6 @@ func (p pattern) onVolume(volume *sources) pattern {
 
 // unescaped undoes literal for the one special character that a name on Windows may have.
 var unescaped = strings.NewReplacer(`\[`, `[`)
+
+// Volume is a top folder of a snapshot: its name there, and its path on the disk.
+type Volume struct{ Name, Path string }

@@ -1,66 +1,46 @@
 package snapshot
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"sync/atomic"
 )
 
-// cacheTag is the first line of a CACHEDIR.TAG (bford.info/cachedir).
-const cacheTag = "Signature: 8a477f597d28d172789f06886806bc55"
+// CacheTag is the first line of a CACHEDIR.TAG (bford.info/cachedir).
+const CacheTag = "Signature: 8a477f597d28d172789f06886806bc55"
 
-// tagRule leaves out what is in a directory beside a file of that name.
-type tagRule struct {
+// TagRule leaves out what is in a directory beside a file of that name.
+type TagRule struct {
 	name   string
 	header []byte // the file must begin with this
 	text   string // the rule as it was given; empty for --exclude-caches
 	used   *atomic.Bool
 }
 
-func tagRules(o ArchiveOptions) ([]tagRule, error) {
-	var rules []tagRule
-	for _, s := range o.ExcludeIfPresent {
+// Name returns the name of the file.
+func (t TagRule) Name() string { return t.name }
+
+// Header returns what the file must begin with.
+func (t TagRule) Header() []byte { return t.header }
+
+// Text returns the rule as it was given. It is empty for --exclude-caches.
+func (t TagRule) Text() string { return t.text }
+
+// Used returns the flag that a backup sets when the rule leaves something out.
+func (t TagRule) Used() *atomic.Bool { return t.used }
+
+// TagRules parses rules of the form NAME or NAME:HEADER, and adds the rule of CACHEDIR.TAG if caches is set.
+func TagRules(ifPresent []string, caches bool) ([]TagRule, error) {
+	var rules []TagRule
+	for _, s := range ifPresent {
 		name, header, _ := strings.Cut(s, ":")
 		if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
 			return nil, fmt.Errorf("%w: %q names no file", ErrPattern, s)
 		}
-		rules = append(rules, tagRule{name, []byte(header), s, new(atomic.Bool)})
+		rules = append(rules, TagRule{name, []byte(header), s, new(atomic.Bool)})
 	}
-	if o.ExcludeCaches {
-		rules = append(rules, tagRule{"CACHEDIR.TAG", []byte(cacheTag), "", new(atomic.Bool)})
+	if caches {
+		rules = append(rules, TagRule{"CACHEDIR.TAG", []byte(CacheTag), "", new(atomic.Bool)})
 	}
 	return rules, nil
-}
-
-// tagIn returns the name of the file, if any, beside which all is left out.
-func (r *archiving) tagIn(f *folder) (name string, found bool) {
-	for _, t := range r.tags {
-		if t.in(f) {
-			t.used.Store(true)
-			return t.name, true
-		}
-	}
-	return "", false
-}
-
-func (t tagRule) in(f *folder) bool {
-	info, err := f.lstat(t.name)
-	if err != nil {
-		return false
-	}
-	if len(t.header) == 0 {
-		return true
-	}
-	if !modeOf(info).IsRegular() {
-		return false
-	}
-	file, err := f.openSource(t.name)
-	if err != nil {
-		return false
-	}
-	defer file.close()
-	head := make([]byte, len(t.header))
-	_, err = file.ReadAt(head, 0)
-	return err == nil && bytes.Equal(head, t.header)
 }

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"holdfast/seal"
+	"holdfast/snapshot/treepath"
 )
 
 // Tar writes what is at a path as a tar archive (PAX): a directory's content with
@@ -31,7 +32,7 @@ func Tar(ctx context.Context, src Source, root seal.ChunkID, from string, w io.W
 func TarAs(ctx context.Context, src Source, n *Node, name string, w io.Writer) (err error) {
 	t := &tarWriter{ctx: ctx, src: src, w: tar.NewWriter(w), links: map[[32]byte]string{}}
 	add := func(at string, n *Node) error { return t.add(at[1:], n) }
-	if name = join(name); name != "" {
+	if name = treepath.Join(name); name != "" {
 		err = add(name, n)
 	}
 	if err == nil && n.Type == Dir {
@@ -81,7 +82,7 @@ func (t *tarWriter) linked(name string, n *Node) (string, bool) {
 	if !n.Linked() {
 		return "", false
 	}
-	key := n.linkKey()
+	key := n.LinkKey()
 	if first, ok := t.links[key]; ok {
 		return first, true
 	}
@@ -95,7 +96,7 @@ var paxName = strings.NewReplacer("=", "%3D", "%3D", "%253D", "%25", "%2525")
 // tarHeader describes a node; nil for what tar has no word for.
 func tarHeader(name string, n *Node) *tar.Header {
 	h := &tar.Header{
-		Name: name, Mode: n.modeWithoutACL(), ModTime: n.MTime.Time(), Format: tar.FormatPAX,
+		Name: name, Mode: n.ModeWithoutACL(), ModTime: n.MTime.Time(), Format: tar.FormatPAX,
 		Uid: int(n.UID), Gid: int(n.GID), Uname: n.User, Gname: n.Group, PAXRecords: map[string]string{},
 	}
 	switch n.Type {
@@ -112,7 +113,7 @@ func tarHeader(name string, n *Node) *tar.Header {
 		if n.Type == Block {
 			h.Typeflag = tar.TypeBlock
 		}
-		h.Devmajor, h.Devminor = n.Dev>>32, n.Dev&maxID
+		h.Devmajor, h.Devminor = n.Dev>>32, n.Dev&MaxID
 	default:
 		return nil
 	}

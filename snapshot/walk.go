@@ -7,18 +7,18 @@ import (
 	"io"
 	"io/fs"
 	"sort"
-	"strings"
 
 	"holdfast/seal"
+	"holdfast/snapshot/treepath"
 )
 
 // SkipDir, returned by the function given to Walk, leaves out what is in a
 // directory.
 var SkipDir = fs.SkipDir
 
-// isEnd reports whether a dirReader has passed its last node. An error that only wraps io.EOF is
+// IsEnd reports whether a DirReader has passed its last node. An error that only wraps io.EOF is
 // the source's, as of a broken connection: the directory has more.
-func isEnd(err error) bool { return err == io.EOF }
+func IsEnd(err error) bool { return err == io.EOF }
 
 // Walk calls f for the node at path and, if it is a directory, for everything in
 // it, parents first and in the order of names; paths begin with a slash. For the
@@ -29,7 +29,7 @@ func Walk(ctx context.Context, src Source, root seal.ChunkID, path string, f fun
 	if err != nil {
 		return err
 	}
-	at := join(path)
+	at := treepath.Join(path)
 	if at != "" {
 		err := f(at, n)
 		if errors.Is(err, SkipDir) {
@@ -40,17 +40,6 @@ func Walk(ctx context.Context, src Source, root seal.ChunkID, path string, f fun
 		}
 	}
 	return walkTree(ctx, src, n.Tree, at, f)
-}
-
-// join makes a path canonical: a slash before each element, nothing for the root.
-func join(path string) string {
-	var out strings.Builder
-	for _, e := range split(path) {
-		if e != "" && e != "." {
-			out.WriteString("/" + e)
-		}
-	}
-	return out.String()
 }
 
 func walkTree(ctx context.Context, src Source, tree seal.ChunkID, path string, f func(string, *Node) error) error {
@@ -64,13 +53,13 @@ type walkState struct {
 }
 
 func walkDir(ctx context.Context, src Source, tree seal.ChunkID, s walkState) error {
-	d, err := newDirReader(ctx, src, tree, s.level)
+	d, err := NewDirReader(ctx, src, tree, s.level)
 	if err != nil {
 		return fmt.Errorf("walk %q: %w", s.path, err)
 	}
 	for {
-		n, err := d.read(ctx)
-		if isEnd(err) {
+		n, err := d.Read(ctx)
+		if IsEnd(err) {
 			return nil
 		}
 		if err != nil {
@@ -89,7 +78,7 @@ func walkDir(ctx context.Context, src Source, tree seal.ChunkID, s walkState) er
 			return err
 		}
 		if isDir {
-			d.rest()
+			d.Rest()
 			if err := walkDir(ctx, src, tree, walkState{path, s.level + 1, s.f}); err != nil {
 				return err
 			}
@@ -103,7 +92,7 @@ func walkDir(ctx context.Context, src Source, tree seal.ChunkID, s walkState) er
 func Find(ctx context.Context, src Source, root seal.ChunkID, path string) (*Node, error) {
 	n := &Node{Type: Dir, Mode: 0o755, Tree: root}
 	level := 0
-	for _, e := range split(path) {
+	for _, e := range treepath.Split(path) {
 		if e == "" || e == "." {
 			continue
 		}
@@ -115,7 +104,7 @@ func Find(ctx context.Context, src Source, root seal.ChunkID, path string) (*Nod
 			return nil, fmt.Errorf("find %q: %w", path, err)
 		}
 		n = next
-		if level++; level > maxDepth {
+		if level++; level > MaxDepth {
 			return nil, fmt.Errorf("find %q: %w", path, ErrNotFound)
 		}
 	}
@@ -126,7 +115,7 @@ func Find(ctx context.Context, src Source, root seal.ChunkID, path string) (*Nod
 // none. The error is ErrNotFound if a folder lacks the next name.
 func LinkOn(ctx context.Context, src Source, root seal.ChunkID, path string) (string, error) {
 	at := ""
-	for _, e := range split(join(path)) {
+	for _, e := range treepath.Split(treepath.Join(path)) {
 		n, err := lookIn(ctx, src, root, e)
 		if err != nil {
 			return "", err
@@ -143,14 +132,14 @@ func LinkOn(ctx context.Context, src Source, root seal.ChunkID, path string) (st
 }
 
 func lookIn(ctx context.Context, src Source, tree seal.ChunkID, name string) (*Node, error) {
-	d, err := newDirReader(ctx, src, tree, 0)
+	d, err := NewDirReader(ctx, src, tree, 0)
 	if err != nil {
 		return nil, err
 	}
 	d.skipTo(ctx, name)
 	for {
-		n, err := d.read(ctx)
-		if isEnd(err) || err == nil && string(n.Name) > name {
+		n, err := d.Read(ctx)
+		if IsEnd(err) || err == nil && string(n.Name) > name {
 			return nil, ErrNotFound
 		}
 		if err != nil {
@@ -164,7 +153,7 @@ func lookIn(ctx context.Context, src Source, tree seal.ChunkID, name string) (*N
 
 // skipTo moves a new reader to the part that would have a name, by bisection. A part that cannot be read counts as a
 // later one, so read reports it if it is needed.
-func (d *dirReader) skipTo(ctx context.Context, name string) {
+func (d *DirReader) skipTo(ctx context.Context, name string) {
 	isLater := func(i int) bool {
 		t, _, err := readTree(ctx, d.src, d.parts[i+1])
 		return err != nil || len(t.Nodes) == 0 || string(t.Nodes[0].Name) > name

@@ -1,4 +1,4 @@
-package snapshot
+package snapshot_test
 
 import (
 	"archive/tar"
@@ -9,25 +9,28 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"holdfast/snapshot"
+	"holdfast/snapshot/snapshottest"
 )
 
 func TestWalk(t *testing.T) {
-	m := newMemStore()
-	root := shop(t, m)
+	m := snapshottest.NewMemStore()
+	root := snapshottest.Shop(t, m)
 	for at, want := range map[string]string{
 		"":                    "/srv /srv/shop /srv/shop/data.db /srv/shop/link /srv/shop/web /srv/shop/web/index.html /srv/shop/web/style.css",
 		"/srv/shop/web":       "/srv/shop/web /srv/shop/web/index.html /srv/shop/web/style.css",
 		"srv//shop/./data.db": "/srv/shop/data.db",
 	} {
-		if got := strings.Join(paths(t, m, root, at), " "); got != want {
+		if got := strings.Join(snapshottest.Paths(t, m, root, at), " "); got != want {
 			t.Errorf("%q:\n got %s\nwant %s", at, got, want)
 		}
 	}
 	var got []string
-	err := Walk(t.Context(), m.source(), root, "", func(path string, n *Node) error {
+	err := snapshot.Walk(t.Context(), m.Source(), root, "", func(path string, n *snapshot.Node) error {
 		got = append(got, filepath.Base(path))
-		if n.Type == Dir && path == "/srv/shop/web" || n.Type == Symlink {
-			return SkipDir
+		if n.Type == snapshot.Dir && path == "/srv/shop/web" || n.Type == snapshot.Symlink {
+			return snapshot.SkipDir
 		}
 		return nil
 	})
@@ -35,35 +38,35 @@ func TestWalk(t *testing.T) {
 		t.Errorf("%q %v", got, err)
 	}
 	stop := errors.New("stop")
-	if err := Walk(t.Context(), m.source(), root, "", func(string, *Node) error { return stop }); !errors.Is(err, stop) {
+	if err := snapshot.Walk(t.Context(), m.Source(), root, "", func(string, *snapshot.Node) error { return stop }); !errors.Is(err, stop) {
 		t.Error(err)
 	}
-	if err := Walk(t.Context(), m.source(), root, "/gone", nil); !errors.Is(err, ErrNotFound) {
+	if err := snapshot.Walk(t.Context(), m.Source(), root, "/gone", nil); !errors.Is(err, snapshot.ErrNotFound) {
 		t.Error(err)
 	}
 }
 
 func TestFindInParts(t *testing.T) {
-	m := newMemStore()
-	root := m.tree(t, numbered(3000)...)
+	m := snapshottest.NewMemStore()
+	root := m.PutTree(t, snapshottest.Numbered(3000)...)
 	for _, name := range []string{"000000", "000383", "001500", "002999"} {
-		if n, err := Find(t.Context(), m.source(), root, name); err != nil || string(n.Name) != name {
+		if n, err := snapshot.Find(t.Context(), m.Source(), root, name); err != nil || string(n.Name) != name {
 			t.Errorf("%s: %v %v", name, n, err)
 		}
 	}
 	for _, name := range []string{"0", "001500x", "9"} {
-		if _, err := Find(t.Context(), m.source(), root, name); !errors.Is(err, ErrNotFound) {
+		if _, err := snapshot.Find(t.Context(), m.Source(), root, name); !errors.Is(err, snapshot.ErrNotFound) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
 func TestDump(t *testing.T) {
-	m := newMemStore()
-	sparse := m.file(t, "sparse", bytes.Repeat([]byte("x"), 7000))
+	m := snapshottest.NewMemStore()
+	sparse := m.PutFile(t, "sparse", bytes.Repeat([]byte("x"), 7000))
 	sparse.Size, sparse.Extents = 20000, []int64{100, 4000, 9000, 3000}
-	hole := Node{Name: []byte("hole"), Type: File, Size: 70000}
-	root := m.tree(t, hole, sparse)
+	hole := snapshot.Node{Name: []byte("hole"), Type: snapshot.File, Size: 70000}
+	root := m.PutTree(t, hole, sparse)
 	want := make([]byte, 20000)
 	for i := range want {
 		if i >= 100 && i < 4100 || i >= 9000 && i < 12000 {
@@ -71,21 +74,21 @@ func TestDump(t *testing.T) {
 		}
 	}
 	var out bytes.Buffer
-	if err := Dump(t.Context(), m.source(), root, "/sparse", &out); err != nil || !bytes.Equal(out.Bytes(), want) {
+	if err := snapshot.Dump(t.Context(), m.Source(), root, "/sparse", &out); err != nil || !bytes.Equal(out.Bytes(), want) {
 		t.Errorf("%d bytes, %v", out.Len(), err)
 	}
 	out.Reset()
-	if err := Dump(t.Context(), m.source(), root, "/hole", &out); err != nil || !bytes.Equal(out.Bytes(), make([]byte, 70000)) {
+	if err := snapshot.Dump(t.Context(), m.Source(), root, "/hole", &out); err != nil || !bytes.Equal(out.Bytes(), make([]byte, 70000)) {
 		t.Errorf("%d bytes, %v", out.Len(), err)
 	}
-	if err := Dump(t.Context(), m.source(), root, "/", &out); !errors.Is(err, ErrNotFile) {
+	if err := snapshot.Dump(t.Context(), m.Source(), root, "/", &out); !errors.Is(err, snapshot.ErrNotFile) {
 		t.Error(err)
 	}
 	full := errors.New("full")
-	if err := Dump(t.Context(), m.source(), root, "/sparse", failingWriter{full}); !errors.Is(err, full) {
+	if err := snapshot.Dump(t.Context(), m.Source(), root, "/sparse", failingWriter{full}); !errors.Is(err, full) {
 		t.Error(err)
 	}
-	if err := Dump(t.Context(), m.source(), root, "/hole", failingWriter{full}); !errors.Is(err, full) {
+	if err := snapshot.Dump(t.Context(), m.Source(), root, "/hole", failingWriter{full}); !errors.Is(err, full) {
 		t.Error(err)
 	}
 }
@@ -95,22 +98,22 @@ type failingWriter struct{ err error }
 func (f failingWriter) Write([]byte) (int, error) { return 0, f.err }
 
 func TestTar(t *testing.T) {
-	m := newMemStore()
-	odd := m.file(t, "odd\xff", []byte("odd"))
-	odd.MTime, odd.Link = Time{1700000000, 123456789}, [2]int64{1, 2}
-	odd.Xattrs = []Xattr{{[]byte("user.a"), []byte{0, 1, 0xff}}, {[]byte("user.b=c"), []byte("no")}}
+	m := snapshottest.NewMemStore()
+	odd := m.PutFile(t, "odd\xff", []byte("odd"))
+	odd.MTime, odd.Link = snapshot.Time{1700000000, 123456789}, [2]int64{1, 2}
+	odd.Xattrs = []snapshot.Xattr{{Name: []byte("user.a"), Value: []byte{0, 1, 0xff}}, {Name: []byte("user.b=c"), Value: []byte("no")}}
 	twin := odd
 	twin.Name = []byte("twin")
-	long := m.file(t, strings.Repeat("n", 255), nil)
-	root := m.tree(t,
-		Node{Name: []byte("blk"), Type: Block, Dev: 8<<32 | 1},
-		Node{Name: []byte("d"), Type: Dir, Mode: 0o1755, UID: 1 << 30, User: "alice", MTime: Time{-5, 5}, Tree: m.tree(t, long)},
+	long := m.PutFile(t, strings.Repeat("n", 255), nil)
+	root := m.PutTree(t,
+		snapshot.Node{Name: []byte("blk"), Type: snapshot.Block, Dev: 8<<32 | 1},
+		snapshot.Node{Name: []byte("d"), Type: snapshot.Dir, Mode: 0o1755, UID: 1 << 30, User: "alice", MTime: snapshot.Time{-5, 5}, Tree: m.PutTree(t, long)},
 		odd,
-		Node{Name: []byte("sock"), Type: Socket},
-		Node{Name: []byte("sym"), Type: Symlink, Target: []byte("../\xfe")},
+		snapshot.Node{Name: []byte("sock"), Type: snapshot.Socket},
+		snapshot.Node{Name: []byte("sym"), Type: snapshot.Symlink, Target: []byte("../\xfe")},
 		twin)
 	var out bytes.Buffer
-	if err := Tar(t.Context(), m.source(), root, "/", &out); err != nil {
+	if err := snapshot.Tar(t.Context(), m.Source(), root, "/", &out); err != nil {
 		t.Fatal(err)
 	}
 	var names []string
@@ -156,7 +159,7 @@ func TestTar(t *testing.T) {
 		t.Errorf("%q, want %q", names, want)
 	}
 	out.Reset()
-	if err := Tar(t.Context(), m.source(), root, "/twin", &out); err != nil {
+	if err := snapshot.Tar(t.Context(), m.Source(), root, "/twin", &out); err != nil {
 		t.Fatal(err)
 	}
 	if h, err := tar.NewReader(&out).Next(); err != nil || h.Name != "twin" || h.Typeflag != tar.TypeReg {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"holdfast/seal"
+	"holdfast/snapshot/treepath"
 )
 
 // A zip's table of contents stays in memory until its end.
@@ -27,7 +28,7 @@ var errLargeZip = errors.New("the folder has too many files for a zip; write a t
 func Zip(ctx context.Context, src Source, dir *Node, name string, w io.Writer) error {
 	z := &zipWriter{src: src, w: zip.NewWriter(w), room: zipRoom}
 	var names []string
-	for _, e := range split(name) {
+	for _, e := range treepath.Split(name) {
 		names = append(names, portableName(e))
 	}
 	err := z.add(ctx, strings.Join(names, "/"), dir, 0)
@@ -75,17 +76,17 @@ func (z *zipWriter) add(ctx context.Context, name string, n *Node, level int) er
 }
 
 func (z *zipWriter) addFolder(ctx context.Context, prefix string, tree seal.ChunkID, level int) error {
-	d, err := newDirReader(ctx, z.src, tree, level)
+	d, err := NewDirReader(ctx, z.src, tree, level)
 	for err == nil {
 		var n *Node
-		if n, err = d.read(ctx); isEnd(err) {
+		if n, err = d.Read(ctx); IsEnd(err) {
 			return nil
 		} else if err != nil {
 			break
 		}
 		node := *n
 		if node.Type == Dir {
-			d.rest()
+			d.Rest()
 		}
 		name, err := ZipName(string(node.Name), func(name string) (bool, error) {
 			_, err := lookIn(ctx, z.src, tree, name)
@@ -142,7 +143,7 @@ func portableName(name string) string {
 // ZipHeader describes a file, folder or symbolic link with its mode, numeric owner and time; it is nil for
 // other nodes. Zip has no ACLs, so the group gets its own rights and not those of the mask.
 func ZipHeader(name string, n *Node) *zip.FileHeader {
-	mode := fs.FileMode(n.modeWithoutACL()).Perm()
+	mode := fs.FileMode(n.ModeWithoutACL()).Perm()
 	for i, bit := range []fs.FileMode{fs.ModeSticky, fs.ModeSetgid, fs.ModeSetuid} {
 		if n.Mode&(0o1000<<i) != 0 {
 			mode |= bit

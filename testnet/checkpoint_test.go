@@ -16,6 +16,8 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
@@ -41,7 +43,7 @@ func beClient(dir string) {
 			fmt.Println("checkpoint", s.ID(), s.Info.Stats.Added)
 			made <- struct{}{}
 		},
-		Archive: snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {
+		Archive: archiver.Options{Progress: func(e snapshot.Event) {
 			if e.Type == snapshot.File && e.Action == snapshot.Done {
 				if files++; files%8 == 0 {
 					<-made
@@ -104,7 +106,7 @@ func TestKilledClient(t *testing.T) {
 	var from catalog.Snapshot
 	count := &snapshot.Counters{}
 	begun := time.Now()
-	r, err := backUp(ctx, dir, backuprun.Backup{Continues: func(s catalog.Snapshot) { from = s }, Archive: snapshot.ArchiveOptions{Counters: count}})
+	r, err := backUp(ctx, dir, backuprun.Backup{Continues: func(s catalog.Snapshot) { from = s }, Archive: archiver.Options{Counters: count}})
 	must(t, err)
 	t.Logf("killed after %d checkpoints with %d of %d bytes; the rerun added %d in %v, skipped %d files; nodes hold %d, then %d",
 		told, kept, whole, r.Snapshot.Stats.Added, time.Since(begun).Round(time.Millisecond), count.Skipped.Load(), used, usedBytes(t, n))
@@ -170,7 +172,7 @@ func restoreAll(t *testing.T, dir, ref string) {
 }
 
 // restore brings back what a snapshot holds of the tree.
-func restore(t *testing.T, dir, ref, target string) snapshot.Summary {
+func restore(t *testing.T, dir, ref, target string) restorer.Summary {
 	t.Helper()
 	s, err := vault.Open(t.Context(), clientHome(dir), "shop", local.Options{})
 	must(t, err)
@@ -182,7 +184,7 @@ func restore(t *testing.T, dir, ref, target string) snapshot.Summary {
 	v, err := s.Catalog.Read(t.Context(), snap, nil)
 	must(t, err)
 	defer v.Close()
-	r := snapshot.Restorer{Source: v, Options: snapshot.RestoreOptions{Target: target}}
+	r := restorer.Restorer{Source: v, Options: restorer.Options{Target: target}}
 	sum, err := r.Restore(t.Context(), snap.Info.Root, filepath.Join(dir, "tree"))
 	if err != nil || sum.Failed > 0 {
 		t.Fatalf("restore: %v, %v", err, sum.Failures)

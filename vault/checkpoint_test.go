@@ -21,6 +21,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
+	"holdfast/snapshot/restorer"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
@@ -133,7 +135,7 @@ func restorePart(m *clienttest.Merchant, ref, tree string) int {
 		m.T.Errorf("%.8s is not partial", ref)
 	}
 	target := m.T.TempDir()
-	r := snapshot.Restorer{Source: v, Options: snapshot.RestoreOptions{Target: target}}
+	r := restorer.Restorer{Source: v, Options: restorer.Options{Target: target}}
 	sum, err := r.Restore(m.T.Context(), v.Snapshot.Info.Root, "/")
 	if err != nil || sum.Failed > 0 {
 		m.T.Fatalf("restore %.8s: %v, %v", ref, err, sum.Failures)
@@ -198,7 +200,7 @@ func TestCheckpointsOfARun(t *testing.T) {
 	m := clienttest.CreateVault(t, n)
 	tree := bigTree(t, 40)
 	var c checkpoints
-	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Progress: c.pace(t.Context(), 10)}}, &c)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: archiver.Options{Progress: c.pace(t.Context(), 10)}}, &c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -248,7 +250,7 @@ func TestInterruptedBackup(t *testing.T) {
 		}
 	}}
 	count := &object.Counters{}
-	_, err := runBackup(m, ctx, backuprun.Backup{Paths: []string{tree}, Count: count, Archive: snapshot.ArchiveOptions{Progress: c.pace(ctx, 10)}}, &c)
+	_, err := runBackup(m, ctx, backuprun.Backup{Paths: []string{tree}, Count: count, Archive: archiver.Options{Progress: c.pace(ctx, 10)}}, &c)
 	var stopped *backuprun.Interrupted
 	if !errors.As(err, &stopped) || !errors.Is(err, context.Canceled) {
 		t.Fatalf("a backup that was cancelled: %v", err)
@@ -274,7 +276,7 @@ func TestInterruptedBackup(t *testing.T) {
 
 	from, counted := catalog.Snapshot{}, &snapshot.Counters{}
 	r, err := runBackup(m, t.Context(), backuprun.Backup{
-		Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Counters: counted}, Continues: func(s catalog.Snapshot) { from = s },
+		Paths: []string{tree}, Archive: archiver.Options{Counters: counted}, Continues: func(s catalog.Snapshot) { from = s },
 	}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -294,7 +296,7 @@ func TestInterruptedBackup(t *testing.T) {
 
 func treeSize(t *testing.T, tree string) (n int64) {
 	t.Helper()
-	a := snapshot.Archiver{}
+	a := archiver.Archiver{}
 	_, stats, _, err := a.Paths(t.Context(), []string{tree})
 	if err != nil {
 		t.Fatal(err)
@@ -458,7 +460,7 @@ func TestCheckpointsThenTooFewNodes(t *testing.T) {
 			giveUp()
 		}
 	}
-	_, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Progress: c.pace(ctx, 10)}}, &c)
+	_, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: archiver.Options{Progress: c.pace(ctx, 10)}}, &c)
 	if !errors.Is(err, object.ErrTooFewHolders) {
 		t.Fatalf("with 2 of 4 nodes: %v", err)
 	}
@@ -503,7 +505,7 @@ func TestContinueTwice(t *testing.T) {
 				cancel()
 			}
 		}}
-		if _, err := runBackup(m, ctx, backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Workers: 1, Progress: c.pace(ctx, 8)}}, &c); !errors.Is(err, context.Canceled) {
+		if _, err := runBackup(m, ctx, backuprun.Backup{Paths: []string{tree}, Archive: archiver.Options{Workers: 1, Progress: c.pace(ctx, 8)}}, &c); !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
 		}
 		return c.made
@@ -526,14 +528,14 @@ func TestContinueTwice(t *testing.T) {
 	}
 	s.Close()
 	counted := &snapshot.Counters{}
-	if _, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil); err != nil {
+	if _, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Archive: archiver.Options{Counters: counted}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if int(counted.Skipped.Load()) < files {
 		t.Errorf("%d files were skipped, the first run had finished %d", counted.Skipped.Load(), files)
 	}
 	counted = &snapshot.Counters{}
-	if _, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Force: true, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil); err != nil || counted.Skipped.Load() != 0 {
+	if _, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, Force: true, Archive: archiver.Options{Counters: counted}}, nil); err != nil || counted.Skipped.Load() != 0 {
 		t.Errorf("--force skips %d files, %v", counted.Skipped.Load(), err)
 	}
 	m.Restore("latest", tree)
@@ -550,7 +552,7 @@ func TestSegmentsOfCheckpointsAreIntroducedOnce(t *testing.T) {
 	m := clienttest.CreateVault(t, n)
 	tree := bigTree(t, 68)
 	var c checkpoints
-	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, CheckpointBytes: 1, Archive: snapshot.ArchiveOptions{Workers: 1, Progress: c.pace(t.Context(), 1)}}, &c)
+	r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: []string{tree}, CheckpointBytes: 1, Archive: archiver.Options{Workers: 1, Progress: c.pace(t.Context(), 1)}}, &c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
@@ -70,8 +70,8 @@ func TestEmptiedSource(t *testing.T) {
 		}
 	}
 	// A job that has last found the disk empty misses what another one has stored since.
-	other := snapshot.ArchiveOptions{ExcludeCaches: true}
-	for _, rules := range []snapshot.ArchiveOptions{other, {}} {
+	other := archiver.Options{ExcludeCaches: true}
+	for _, rules := range []archiver.Options{other, {}} {
 		if rules.ExcludeCaches {
 			write(filepath.Join(disk, "1"), "photo")
 		}
@@ -97,7 +97,7 @@ func TestEmptiedSource(t *testing.T) {
 	list := []string{disk, dump, filepath.Join(home, "other")}
 	write(list[2], "other")
 	for _, want := range []int{0, 1} {
-		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: list, Archive: snapshot.ArchiveOptions{Listed: list}}, nil)
+		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: list, Archive: archiver.Options{Listed: list}}, nil)
 		if err != nil || len(r.Snapshot.Emptied) != want {
 			t.Errorf("a list: %q is marked as emptied, not %d paths, %v", r.Snapshot.Emptied, want, err)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
@@ -48,7 +49,7 @@ func TestMountOfACheckpointIsMissed(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var c checkpoints
-			stop := snapshot.ArchiveOptions{Workers: 1, Progress: func(e snapshot.Event) {
+			stop := archiver.Options{Workers: 1, Progress: func(e snapshot.Event) {
 				if e.Action == snapshot.Started && e.Path == last {
 					cancel()
 				}
@@ -71,10 +72,10 @@ func TestMountOfACheckpointIsMissed(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				night(backuprun.Backup{Archive: snapshot.ArchiveOptions{Exclude: without}}, backuprun.OutcomeDone)
+				night(backuprun.Backup{Archive: archiver.Options{Exclude: without}}, backuprun.OutcomeDone)
 			}
 			if how == "given" {
-				night(backuprun.Backup{Archive: snapshot.ArchiveOptions{ExcludeCaches: true}}, backuprun.OutcomeEmptied)
+				night(backuprun.Backup{Archive: archiver.Options{ExcludeCaches: true}}, backuprun.OutcomeEmptied)
 			}
 			night(backuprun.Backup{}, backuprun.OutcomeEmptied)
 			if how == "given" {

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/retention"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
@@ -32,7 +33,7 @@ func TestDiskOfACheckpointIsMissed(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var c checkpoints
-	stop := snapshot.ArchiveOptions{Workers: 1, Progress: func(e snapshot.Event) {
+	stop := archiver.Options{Workers: 1, Progress: func(e snapshot.Event) {
 		if e.Action == snapshot.Started && e.Path == snapshot.PathIn(last) {
 			cancel()
 		}
@@ -67,7 +68,7 @@ func TestDiskOfACheckpointUnderAnotherName(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var c checkpoints
-	stop := snapshot.ArchiveOptions{Workers: 1, Progress: func(e snapshot.Event) {
+	stop := archiver.Options{Workers: 1, Progress: func(e snapshot.Event) {
 		if e.Action == snapshot.Started && e.Path == snapshot.PathIn(last) {
 			cancel()
 		}

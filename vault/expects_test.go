@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
@@ -28,8 +29,8 @@ func TestBackupExpectsTheLastTotals(t *testing.T) {
 		{"a first backup", backuprun.Backup{}, 0},
 		{"the next one", backuprun.Backup{}, 3},
 		{"one that reads all files", backuprun.Backup{Force: true}, 3},
-		{"a new exclusion", backuprun.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 0},
-		{"the same exclusion", backuprun.Backup{Archive: snapshot.ArchiveOptions{Exclude: exclude}}, 2},
+		{"a new exclusion", backuprun.Backup{Archive: archiver.Options{Exclude: exclude}}, 0},
+		{"the same exclusion", backuprun.Backup{Archive: archiver.Options{Exclude: exclude}}, 2},
 	} {
 		b, told := step.backup, snapshot.Stats{Files: -1}
 		b.Paths, b.Expects = []string{tree}, func(last snapshot.Stats) { told = last }

@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -438,7 +439,7 @@ func TestReleasedMeanwhile(t *testing.T) {
 		t.Fatal(err)
 	}
 	var once sync.Once
-	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test", Archive: snapshot.ArchiveOptions{
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test", Archive: archiver.Options{
 		Progress: func(snapshot.Event) { once.Do(release) },
 	}})
 	if err != nil {

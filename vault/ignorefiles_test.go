@@ -10,14 +10,14 @@ import (
 	"testing"
 
 	"holdfast/ledger"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/devices"
 	"holdfast/vault/news"
 )
 
 func (s settingsShop) ignoring(name string) backuprun.Backup {
-	return backuprun.Backup{Paths: s.at("shop"), Archive: snapshot.ArchiveOptions{IgnoreFile: name}}
+	return backuprun.Backup{Paths: s.at("shop"), Archive: archiver.Options{IgnoreFile: name}}
 }
 
 // The loss is that of a deletion, also on a night when the owner's rules change or the notes are gone.

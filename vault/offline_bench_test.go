@@ -36,7 +36,7 @@ import (
 	"holdfast/recovery/disks"
 	"holdfast/recovery/offline"
 	"holdfast/seal"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/store/disk"
 	"holdfast/vault/clienttest"
 )
@@ -283,7 +283,7 @@ func recoverOffline(b *testing.B, m *clienttest.Merchant, from []string, target 
 	defer v.Close()
 	src := v.Read(nil)
 	defer src.Close()
-	r := snapshot.Restorer{Source: src, Options: snapshot.RestoreOptions{Target: target, Sync: true}}
+	r := restorer.Restorer{Source: src, Options: restorer.Options{Target: target, Sync: true}}
 	sum, err := r.Restore(b.Context(), v.Snapshots[len(v.Snapshots)-1].Info.Root, "/")
 	if err != nil || sum.Files != 1 || sum.Failed > 0 {
 		b.Fatal(err, sum)

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
 )
@@ -41,7 +42,7 @@ func TestOtherPathsEachNight(t *testing.T) {
 		{"their folder, and one more", []string{filepath.Join(dir, "shop"), filepath.Join(dir, "new")}, 4},
 	} {
 		counted := &snapshot.Counters{}
-		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: night.paths, Archive: snapshot.ArchiveOptions{Counters: counted}}, nil)
+		r, err := runBackup(m, t.Context(), backuprun.Backup{Paths: night.paths, Archive: archiver.Options{Counters: counted}}, nil)
 		if err != nil {
 			t.Fatal(night.name, err)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/restore"
@@ -26,14 +27,14 @@ var (
 )
 
 // Restore says what to restore of a snapshot, where to, and how. Fields without a comment are those of
-// snapshot.RestoreOptions.
+// restorer.Options.
 type Restore struct {
 	// Path is a folder or file in the snapshot; empty is all of it. A folder's content goes directly into Target.
 	Path   string
 	Target string
 	// Include and Exclude are patterns of a snapshot.Matcher. They begin at Path.
 	Include, Exclude []string
-	Overwrite        snapshot.Overwrite
+	Overwrite        restorer.Overwrite
 	// Delete removes what the restored folders have and the snapshot has not. It spares what the backup
 	// left out or could not read, what Exclude matches, and this machine's keys.
 	Delete bool
@@ -50,7 +51,7 @@ type Restore struct {
 
 // Restored says what a restore did.
 type Restored struct {
-	snapshot.Summary
+	restorer.Summary
 	Fetched   int64    // bytes of shards that were read from the nodes
 	Unmatched []string // patterns that matched nothing
 	MayLack   bool     // the backup itself has missed files that may be wanted
@@ -76,18 +77,18 @@ func (s *Session) Restore(ctx context.Context, snap catalog.Snapshot, r Restore)
 	if !end.Decides(err) {
 		return out, err
 	}
-	out.Unmatched, out.MayLack = slices.Concat(end.UnmatchedInclude, end.UnmatchedExclude), snap.Info.MayLack(at, o) || snap.Omits(at)
+	out.Unmatched, out.MayLack = slices.Concat(end.UnmatchedInclude, end.UnmatchedExclude), restorer.MayLack(snap.Info, at, o) || snap.Omits(at)
 	return out, out.err(end)
 }
 
-func (r Restore) options() (o snapshot.RestoreOptions, err error) {
+func (r Restore) options() (o restorer.Options, err error) {
 	if r.Target == "" {
 		return o, fmt.Errorf("%w: no target", fs.ErrInvalid)
 	}
-	if r.Overwrite < snapshot.IfOutdated || r.Overwrite > snapshot.IfChanged {
+	if r.Overwrite < restorer.IfOutdated || r.Overwrite > restorer.IfChanged {
 		return o, fmt.Errorf("%w: unknown value %d of Overwrite", fs.ErrInvalid, r.Overwrite)
 	}
-	o = snapshot.RestoreOptions{
+	o = restorer.Options{
 		Target: r.Target, Overwrite: r.Overwrite, Delete: r.Delete, DryRun: r.DryRun, Verify: r.Verify,
 		Partial: r.Partial, NumericIDs: r.NumericIDs, Sparse: r.Sparse, Progress: r.Progress,
 		NoVerify: r.NoVerify, NothingExcluded: r.NothingExcluded,

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
@@ -153,7 +153,7 @@ func readServed(b *testing.B, m *clienttest.Merchant, way, file string) (first t
 		defer v.Close()
 		b.StartTimer()
 		defer b.StopTimer()
-		r := snapshot.Restorer{Source: v, Options: snapshot.RestoreOptions{Target: target}}
+		r := restorer.Restorer{Source: v, Options: restorer.Options{Target: target}}
 		sum, err := r.Restore(b.Context(), e.Snapshot.Info.Root, file)
 		if sum.Failed > 0 {
 			b.Fatal(sum.Failures)

@@ -12,6 +12,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/devices"
 )
@@ -54,7 +55,7 @@ func (s settingsShop) paths(names ...string) backuprun.Backup {
 
 func listOf(paths ...[]string) backuprun.Backup {
 	all := slices.Concat(paths...)
-	return backuprun.Backup{Paths: all, Archive: snapshot.ArchiveOptions{Listed: all}}
+	return backuprun.Backup{Paths: all, Archive: archiver.Options{Listed: all}}
 }
 
 // settingsChanges each return a job before and after a change. Both back up shop/orders.
@@ -73,7 +74,7 @@ func settingsChanges() map[string]func(s settingsShop, orders, cache []string) (
 			return s.paths("shop"), after
 		}
 	}
-	rules := func(o func(settingsShop) snapshot.ArchiveOptions) pair {
+	rules := func(o func(settingsShop) archiver.Options) pair {
 		return func(s settingsShop, _, _ []string) (backuprun.Backup, backuprun.Backup) {
 			return s.paths("shop"), backuprun.Backup{Paths: s.at("shop"), Archive: o(s)}
 		}
@@ -88,13 +89,13 @@ func settingsChanges() map[string]func(s settingsShop, orders, cache []string) (
 		"another name and path": change(func(s settingsShop, b *backuprun.Backup) {
 			b.Tags, b.Paths = []string{"job:new-" + s.job}, s.at("shop", "photos")
 		}),
-		"a pattern": rules(func(s settingsShop) snapshot.ArchiveOptions {
+		"a pattern": rules(func(s settingsShop) archiver.Options {
 			m, err := snapshot.NewMatcher([]string{"cache"}, nil)
 			s.check(err)
-			return snapshot.ArchiveOptions{Exclude: m}
+			return archiver.Options{Exclude: m}
 		}),
-		"a marker": rules(func(settingsShop) snapshot.ArchiveOptions {
-			return snapshot.ArchiveOptions{ExcludeIfPresent: []string{"39"}}
+		"a marker": rules(func(settingsShop) archiver.Options {
+			return archiver.Options{ExcludeIfPresent: []string{"39"}}
 		}),
 		"a shorter list": func(_ settingsShop, orders, cache []string) (backuprun.Backup, backuprun.Backup) {
 			return listOf(orders, cache), listOf(orders, cache[:1])

@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
@@ -98,7 +98,7 @@ func restoreInto(t *testing.T, m *clienttest.Merchant, ref, target string) error
 		return err
 	}
 	defer v.Close()
-	r := snapshot.Restorer{Source: v, Options: snapshot.RestoreOptions{Target: target}}
+	r := restorer.Restorer{Source: v, Options: restorer.Options{Target: target}}
 	sum, err := r.Restore(t.Context(), snap.Info.Root, "/")
 	if err == nil && (sum.Failed > 0 || sum.Files != snap.Info.Stats.Files) {
 		err = fmt.Errorf("%d of %d files, %d failed", sum.Files, snap.Info.Stats.Files, sum.Failed)

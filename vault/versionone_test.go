@@ -13,7 +13,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
@@ -93,7 +93,7 @@ func (o old) restore(s *vault.Session, snap catalog.Snapshot) (target string) {
 	}
 	defer v.Close()
 	target = o.t.TempDir()
-	r := snapshot.Restorer{Source: v, Options: snapshot.RestoreOptions{Target: target}}
+	r := restorer.Restorer{Source: v, Options: restorer.Options{Target: target}}
 	sum, err := r.Restore(o.t.Context(), snap.Info.Root, string(snap.Info.Paths[0]))
 	if err != nil || sum.Failed > 0 {
 		o.t.Fatalf("restore %s: %v, %v", snap.ID(), err, sum.Failures)

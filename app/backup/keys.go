@@ -9,7 +9,7 @@ import (
 	"holdfast/node/nodehost"
 	"holdfast/p2p/network/pass"
 	"holdfast/recovery/keptkit"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/store/seats"
 	"holdfast/vault"
 	"holdfast/vault/guardian"
@@ -46,8 +46,8 @@ func keyNames() []string {
 // otherHomes describes the homes that this process does not use. Each may have the default folder of a node.
 //
 // SPEC: The same entries, and `node`, are left out of any other folder that has a profile at `vaults/NAME/profile`.
-func otherHomes() snapshot.Homes {
-	return snapshot.Homes{KeyNames: append(keyNames(), "node"), IsProfile: local.IsProfile}
+func otherHomes() archiver.Homes {
+	return archiver.Homes{KeyNames: append(keyNames(), "node"), IsProfile: local.IsProfile}
 }
 
 // noteKeys returns those of the paths that no backup has left out before, and remembers them in the vault's cache.

@@ -10,7 +10,7 @@ import (
 	"holdfast/health/lossalarm"
 	"holdfast/node/nodehost"
 	"holdfast/recovery/keptkit"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/database"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
@@ -105,7 +105,7 @@ func (req Request) Selection(h local.Home, s *vault.Session) backuprun.Backup {
 	return b
 }
 
-func (req Request) copyDatabases(s *vault.Session, o *snapshot.ArchiveOptions) {
+func (req Request) copyDatabases(s *vault.Session, o *archiver.Options) {
 	copies := &database.Folder{Path: filepath.Join(s.Replica.History.Dir, "databases"), KeepLocks: o.KeepLocks}
 	if err := copies.Clear(); err != nil { // Begin has made this the only backup
 		req.warn("copies of databases are left from an earlier backup: %v", err)

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/app/backup/servers"
 	"holdfast/internal/system/subpath"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/jobs"
 )
 
@@ -15,7 +15,7 @@ const keyWithoutDump = "without-dump"
 // FindServers walks the sources for the data folders of PostgreSQL and MySQL.
 func FindServers(ctx context.Context, s Sources) []servers.Server {
 	var markers servers.Markers
-	s.walk(ctx, s.Paths, snapshot.ArchiveOptions{Seen: markers.Watch()})
+	s.walk(ctx, s.Paths, archiver.Options{Seen: markers.Watch()})
 	return markers.WithRecipe()
 }
 

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/system/stall"
 	"holdfast/internal/system/subpath"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/store/seats"
 	"holdfast/vault/local"
 )
@@ -93,7 +94,7 @@ func (s Sources) FirstEmpty() string {
 func (s Sources) hasContent(path string) (found bool) {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	s.walk(ctx, []string{path}, snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {
+	s.walk(ctx, []string{path}, archiver.Options{Progress: func(e snapshot.Event) {
 		if e.Type == snapshot.File && e.Action == snapshot.Done && e.Size > 0 {
 			found = true
 			stop()
@@ -103,9 +104,9 @@ func (s Sources) hasContent(path string) (found bool) {
 }
 
 // walk goes through paths as their backup would, and reads no file.
-func (s Sources) walk(ctx context.Context, paths []string, o snapshot.ArchiveOptions) {
+func (s Sources) walk(ctx context.Context, paths []string, o archiver.Options) {
 	o.Exclude, _ = snapshot.Excluding(s.Exclude, nil) // the check of the job reports a bad pattern
-	dry := snapshot.Archiver{Options: o}
+	dry := archiver.Archiver{Options: o}
 	_, _, _, _ = dry.Paths(ctx, paths) // the backup names what cannot be read
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/pieces"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
@@ -45,7 +46,7 @@ func (s Sources) HasDatabase(ctx context.Context) (found bool) {
 	defer stop()
 	var mu sync.Mutex
 	opened := 0
-	s.walk(ctx, s.Paths, snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {
+	s.walk(ctx, s.Paths, archiver.Options{Progress: func(e snapshot.Event) {
 		mu.Lock()
 		defer mu.Unlock()
 		isTakenFile := e.Type == snapshot.File && e.Action == snapshot.Done

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/system/subpath"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/catalog"
 )
 
@@ -21,7 +22,7 @@ type StoredKit struct {
 // StoredKitSearch looks for a vault's kit in its snapshots, at the paths where this machine has or had a kit.
 type StoredKitSearch struct {
 	Catalog *catalog.Catalog
-	Kit     snapshot.KitMatcher
+	Kit     archiver.KitMatcher
 	Paths   []string // absolute
 
 	spelled map[string][]string // Paths as a backup of a source would store them, by that source

@@ -11,7 +11,7 @@ import (
 	"holdfast/bucket"
 	"holdfast/bucket/roots"
 	"holdfast/bucket/tablestore"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/buckets/buckettree"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
@@ -54,7 +54,7 @@ func (r *reading) buckets(ctx context.Context) (all []source, done func(), err e
 		if err != nil {
 			return nil, done, err
 		}
-		o := snapshot.RestoreOptions{Target: filepath.Join(r.target, "buckets", name), NoLink: true}
+		o := restorer.Options{Target: filepath.Join(r.target, "buckets", name), NoLink: true}
 		trees, all, r.out.Buckets = append(trees, tree), append(all, source{snap, o, tree.Lend()}), append(r.out.Buckets, name)
 		r.out.TotalFiles, r.out.TotalBytes = r.out.TotalFiles+tree.Stats.Files, r.out.TotalBytes+tree.Stats.Bytes
 		r.countVersions(tree)

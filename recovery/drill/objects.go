@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
 )
@@ -36,7 +36,7 @@ func (r *reading) objects(ctx context.Context) (all []source, err error) {
 		r.out.Kinds.Add(datakind.Objects, snap.Items())
 		r.out.TotalFiles, r.out.TotalBytes = r.out.TotalFiles+snap.Info.Stats.Files, r.out.TotalBytes+snap.Info.Stats.Bytes
 		if r.Sample == 0 || len(all) < max(1, r.Sample/objectShare) && snap.Info.Stats.Bytes > 0 || r.retries[fileID(objectsPath(snap))] {
-			o := snapshot.RestoreOptions{Target: filepath.Join(r.target, "objects", snap.ID()), NoLink: true}
+			o := restorer.Options{Target: filepath.Join(r.target, "objects", snap.ID()), NoLink: true}
 			all = append(all, source{Snapshot: snap, options: o})
 		} else {
 			r.unsampled += snap.Info.Stats.Bytes

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"holdfast/ledger"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
 	"holdfast/vault/drillbook"
@@ -42,7 +42,7 @@ type reading struct {
 // source is the newest snapshot of a source, with the options of a restore of all hosts.
 type source struct {
 	catalog.Snapshot
-	options snapshot.RestoreOptions
+	options restorer.Options
 	bucket  catalog.Data // nil unless the snapshot stands in for a bucket
 }
 
@@ -135,7 +135,7 @@ func (r *reading) sources(ctx context.Context, others bool) (all []source, err e
 	if others && len(hosts.Snapshots()) == 0 {
 		return nil, nil
 	}
-	err = hosts.Restore(ctx, snapshot.RestoreOptions{Target: r.target}, r.catalog.Warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+	err = hosts.Restore(ctx, restorer.Options{Target: r.target}, r.catalog.Warn, func(snap catalog.Snapshot, o restorer.Options) error {
 		r.catalog.WarnEmptied(snap)
 		if r.target != "" && r.Sample == 0 { // the scratch folder gets the files that a recovery would write
 			o = r.restore.BesideNewer(ctx, hosts, snap, o)

@@ -11,18 +11,19 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/object"
 	"holdfast/vault/restore"
 )
 
 // write restores paths of a snapshot into the scratch folder. Owners and attributes that this user
 // cannot set do not fail the drill, nor do device files.
-func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, picked sample) error {
+func (r *reading) write(ctx context.Context, v view, o restorer.Options, picked sample) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var unwritten error
 	var written []string                                            // that may be databases
-	o.Counters, o.Overwrite = &r.count.Counters, snapshot.IfChanged // the scratch folder holds no work of a user
+	o.Counters, o.Overwrite = &r.count.Counters, restorer.IfChanged // the scratch folder holds no work of a user
 	o.Progress = func(e snapshot.Event) {
 		if e.Action == snapshot.Failed && e.Type == snapshot.Dir { // its files may get no event of their own
 			for _, f := range picked.below(e.Path) {

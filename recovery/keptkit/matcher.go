@@ -18,7 +18,7 @@ const (
 	mostWordBytes   = 24*9 + 1
 )
 
-// Matcher recognises the kit, the page and the words of one vault. It is a snapshot.KitMatcher.
+// Matcher recognises the kit, the page and the words of one vault. It is an archiver.KitMatcher.
 type Matcher struct {
 	vault ident.CID
 	owner ident.PublicKey

@@ -24,6 +24,7 @@ import (
 	"holdfast/recovery/disks"
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/vault/catalog"
@@ -149,7 +150,7 @@ func (w *wreck) wantFiles(v *Vault, snap catalog.Snapshot) {
 	w.Helper()
 	src, target := v.Read(nil), w.TempDir()
 	defer src.Close()
-	sum, err := (&snapshot.Restorer{Source: src, Options: snapshot.RestoreOptions{Target: target}}).Restore(w.Context(), snap.Info.Root, "/srv/shop")
+	sum, err := (&restorer.Restorer{Source: src, Options: restorer.Options{Target: target}}).Restore(w.Context(), snap.Info.Root, "/srv/shop")
 	if err != nil || sum.Failed > 0 {
 		w.Fatalf("snapshot %.8s: %v, %v", snap.ID(), err, sum.Failures)
 	}

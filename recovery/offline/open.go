@@ -184,12 +184,12 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 // Close removes the index of chunks.
 func (v *Vault) Close() error { return v.chunks.close() }
 
-// CheckChunk is for snapshot.RestoreOptions.
+// CheckChunk is for restorer.Options.
 func (v *Vault) CheckChunk(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 	return v.keys.Check(kind, id, plain)
 }
 
-// ChunkKeys is for snapshot.RestoreOptions.Reuse.
+// ChunkKeys is for restorer.Options.Reuse.
 func (v *Vault) ChunkKeys() *seal.Keys { return &v.keys }
 
 func (v *Vault) readerConfig(shelf *disks.Shelf, count *object.Counters) object.ReaderConfig {

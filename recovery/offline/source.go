@@ -39,7 +39,7 @@ func (v *Vault) read(prefer *preference, count *object.Counters) *Source {
 	return &Source{object.NewReader(cfg), v, prefer}
 }
 
-// SnapshotsOf tells a snapshot.Restorer which backups a tree is of, so that it deletes nothing that was left out.
+// SnapshotsOf tells a restorer.Restorer which backups a tree is of, so that it deletes nothing that was left out.
 func (s *Source) SnapshotsOf(root seal.ChunkID) (all []snapshot.Snapshot) {
 	for _, i := range s.v.byRoot[root] {
 		all = append(all, s.v.Snapshots[i].Info)

@@ -32,7 +32,7 @@ type Folder struct {
 // Clear removes the folder, with what a killed backup has left there.
 func (f *Folder) Clear() error { return linkguard.RemoveAll(f.Path) }
 
-// Copy is a snapshot.ArchiveOptions.CopyDatabase. A program with a rollback journal cannot commit while the copy is made.
+// Copy is an archiver.Options.CopyDatabase. A program with a rollback journal cannot commit while the copy is made.
 // Where the system allows it, the copy has no name when it is returned, so that a kill leaves nothing behind.
 // If room is short, Copy waits until the other copies are done.
 func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error) {

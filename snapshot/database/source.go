@@ -80,7 +80,7 @@ func (s *source) connect(ctx context.Context) error {
 	return nil
 }
 
-// AtRest is a snapshot.ArchiveOptions.DatabaseAtRest. It takes a lock for a moment, since a program that keeps its
+// AtRest is an archiver.Options.DatabaseAtRest. It takes a lock for a moment, since a program that keeps its
 // journal in memory shows an unfinished write in no other way. It does not wait, and writes nothing.
 // A database that its program keeps locked is at rest if it is recoverable, and no journal holds data.
 func (f *Folder) AtRest(ctx context.Context, path string, info fs.FileInfo) bool {

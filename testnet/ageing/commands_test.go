@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/snapshot/retention"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -123,7 +123,7 @@ func (w *world) recover(s *vault.Session) {
 	snap := must(s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{}))
 	view := must(s.Catalog.Read(ctx, snap, nil))
 	defer view.Close()
-	r := snapshot.Restorer{Source: view, Options: snapshot.RestoreOptions{Target: target}}
+	r := restorer.Restorer{Source: view, Options: restorer.Options{Target: target}}
 	must(r.Restore(ctx, snap.Info.Root, w.path("source")))
 	must(testnet.Compare(ctx, w.path("source"), target))
 }

@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
@@ -83,7 +84,7 @@ func TestADatabaseAtRestCostsNoWholeNight(t *testing.T) {
 func (s *shop) backUpUntilNothingIsRead() {
 	for {
 		var count snapshot.Counters
-		_, _, err := s.backUp(s.t.Context(), s.Merchant, backuprun.Backup{Archive: snapshot.ArchiveOptions{Counters: &count}})
+		_, _, err := s.backUp(s.t.Context(), s.Merchant, backuprun.Backup{Archive: archiver.Options{Counters: &count}})
 		if s.must(err); count.Skipped.Load() == int64(len(s.tills)) {
 			return
 		}

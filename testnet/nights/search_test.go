@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
@@ -93,7 +94,7 @@ func (s *shop) kill(withCheckpoint bool) {
 	s.trade(s.share)
 	ctx, stop := context.WithCancel(s.t.Context())
 	defer stop()
-	b := backuprun.Backup{Archive: snapshot.ArchiveOptions{Progress: func(e snapshot.Event) {
+	b := backuprun.Backup{Archive: archiver.Options{Progress: func(e snapshot.Event) {
 		if e.Type == snapshot.File && e.Action == snapshot.Done {
 			stop()
 		}

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/store/logs"
 	"holdfast/vault"
 	"holdfast/vault/holders"
@@ -132,7 +133,7 @@ func (s session) newCommit(ctx context.Context, b Backup) (c *commit, work conte
 	c.splitting = s.beginSplitting(c.subject)
 	splitter := c.splitting.splitter(c.dedup)
 	c.dedup.splitter = splitter
-	archiver := &snapshot.Archiver{Sink: sink{c.writer, splitter}, Options: b.Archive}
+	archiver := &archiver.Archiver{Sink: sink{c.writer, splitter}, Options: b.Archive}
 	c.reader = s.newSourceReader(c.subject, archiver, reusing{sink{w: c.writer}, c.dedup, splitter})
 	c.entries = &entryMaker{entrySession: s, subject: c.subject, archiver: archiver, dedup: c.dedup, refs: c.refs, open: first}
 	c.checkpoints = &checkpointer{checkpointSession: s, subject: c.subject, reader: c.reader, writer: c.writer, entries: c.entries, growth: grown}

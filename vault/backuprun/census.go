@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
 	"holdfast/vault/handover"
@@ -25,7 +26,7 @@ type census struct {
 	censusSession
 	*subject
 	paths    *pathNotes
-	archiver *snapshot.Archiver
+	archiver *archiver.Archiver
 	began    time.Time
 	scope    snapshot.Scope // as far as it is known before the walk
 	note     censusNote
@@ -55,7 +56,7 @@ type censusSession interface {
 }
 
 // beginCensus returns nil for what is no backup. A backup never fails for its census: what cannot be read is warned of.
-func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *pathNotes, archiver *snapshot.Archiver) *census {
+func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *pathNotes, archiver *archiver.Archiver) *census {
 	if sub.job.Carry != nil || sub.job.Object || len(sub.job.Objects) > 0 {
 		return nil
 	}
@@ -139,7 +140,7 @@ func (n *census) itemOf(part int, path string, node *snapshot.Node) loss.Item {
 	return loss.Item{Name: n.nameIn(part, path), Content: sum.Sum64(), Size: node.Size, Modified: node.MTime.Time()}
 }
 
-// add is an ArchiveOptions.Stored.
+// add is an archiver.Options.Stored.
 func (n *census) add(path string, node *snapshot.Node) {
 	i := n.partOf(path)
 	if i < 0 {
@@ -159,7 +160,7 @@ func (n *census) add(path string, node *snapshot.Node) {
 	}
 }
 
-// reset is an ArchiveOptions.ResetStored.
+// reset is an archiver.Options.ResetStored.
 func (n *census) reset() { n.beginLooks(n.looked) }
 
 func (n *census) addStream(size int64) { n.looks[0].See(loss.Item{Size: size}) }

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica/history"
 )
@@ -16,7 +16,7 @@ type comparison struct {
 	comparisonSession
 	subject *subject
 	dedup   *dedup
-	options *snapshot.ArchiveOptions // the archiver's
+	options *archiver.Options // the archiver's
 	trees   *watchedTrees
 }
 
@@ -84,7 +84,7 @@ func (c comparison) countChanges(ctx context.Context, earlier []catalog.Snapshot
 	switch i := slices.IndexFunc(earlier, func(s catalog.Snapshot) bool { return s.Link.CID == before.Link.CID }); {
 	case err != nil || before.Closed != nil: // the backup goes on without counts
 	case !before.Open:
-		c.options.Compare = snapshot.NoPrevious()
+		c.options.Compare = archiver.NoPrevious()
 	case i >= 0:
 		c.options.Compare = known[i].previous
 	}

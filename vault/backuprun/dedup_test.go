@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
@@ -132,7 +133,7 @@ func (l *laneBed) archive(t testing.TB, dir string, before seal.ChunkID) (root s
 	for id := range l.stored.ids {
 		l.stored.ids[id] = false
 	}
-	a := snapshot.Archiver{Sink: l, Options: snapshot.ArchiveOptions{Exclude: l.exclude}}
+	a := archiver.Archiver{Sink: l, Options: archiver.Options{Exclude: l.exclude}}
 	if before != (seal.ChunkID{}) {
 		later := snapshot.TimeOf(time.Now().Add(time.Hour)) // all time stamps are old enough
 		own := l.index().OwnChunks(l.Device(), l.lookUps)

@@ -3,7 +3,7 @@ package backuprun
 import (
 	"context"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault"
 )
 
@@ -15,7 +15,7 @@ func DryRun(ctx context.Context, s *vault.Session, b Backup) (r Result, err erro
 	if s != nil {
 		b.Archive.Network, b.Archive.Home = s.Replica.Charter().Network, s.Replica.Home.Dir
 	}
-	archiver := &snapshot.Archiver{Options: b.Archive}
+	archiver := &archiver.Archiver{Options: b.Archive}
 	var sub *subject
 	if s == nil {
 		_, r.Snapshot.Stats, r.Unread, err = archiver.Paths(ctx, b.Paths)

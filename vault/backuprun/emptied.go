@@ -171,7 +171,7 @@ func (c *pathNotes) heldByOtherJobs() filled {
 	return c.rowsBeginning(source[:8])
 }
 
-// wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source,
+// wasMounted returns archiver.Options.WasMounted. It also knows the disks that another job of this source,
 // or one under another host name, has found since this one last ran.
 func (c *pathNotes) wasMounted() func(path string) bool {
 	held, anyJob, gained := c.heldBefore(), c.heldByOtherJobs(), c.gainedSince()

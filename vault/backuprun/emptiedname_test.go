@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
@@ -55,9 +56,9 @@ func TestHeldByOtherRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, without, one := snapshot.ArchiveOptions{}, snapshot.ArchiveOptions{Exclude: exclude}, snapshot.ArchiveOptions{OneFileSystem: true}
+	all, without, one := archiver.Options{}, archiver.Options{Exclude: exclude}, archiver.Options{OneFileSystem: true}
 	for i, run := range []struct {
-		rules                snapshot.ArchiveOptions
+		rules                archiver.Options
 		before, held, allows bool
 	}{
 		{rules: all, held: true},
@@ -87,10 +88,10 @@ func TestHeldByOtherRules(t *testing.T) {
 // A job misses a disk that only another job of the same folder has seen, unless it leaves disks out.
 func TestDiskOfAnotherJobIsMissed(t *testing.T) {
 	s, disk := heldSession(t), t.TempDir()
-	job := func(rules snapshot.ArchiveOptions) *pathNotes {
+	job := func(rules archiver.Options) *pathNotes {
 		return &pathNotes{pathSession: s, notes: s.notes, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
 	}
-	weekly, one, nightly := job(snapshot.ArchiveOptions{}), job(snapshot.ArchiveOptions{OneFileSystem: true}), job(snapshot.ArchiveOptions{ExcludeCaches: true})
+	weekly, one, nightly := job(archiver.Options{}), job(archiver.Options{OneFileSystem: true}), job(archiver.Options{ExcludeCaches: true})
 	weekly.keepHeld(filled{}, nil, nil)
 	one.keepHeld(filled{}, nil, nil)
 	nightly.keepHeld(filled{nightly.pathID(disk): true}, nil, nil)
@@ -206,10 +207,10 @@ func TestDiskUnderAnEarlierName(t *testing.T) {
 // A job is given one more exclusion while its disk is not mounted, after a job that leaves the disk out.
 func TestDiskIsMissedByAChangedJob(t *testing.T) {
 	s, disk := heldSession(t), t.TempDir()
-	job := func(rules snapshot.ArchiveOptions) *pathNotes {
+	job := func(rules archiver.Options) *pathNotes {
 		return &pathNotes{pathSession: s, notes: s.notes, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
 	}
-	weekly, nightly, changed := job(snapshot.ArchiveOptions{}), job(snapshot.ArchiveOptions{OneFileSystem: true}), job(snapshot.ArchiveOptions{ExcludeCaches: true})
+	weekly, nightly, changed := job(archiver.Options{}), job(archiver.Options{OneFileSystem: true}), job(archiver.Options{ExcludeCaches: true})
 	held := filled{weekly.pathID(disk): true}
 	weekly.keepHeld(maps.Clone(held), nil, nil)
 	nightly.keepHeld(filled{}, nil, nil)

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/catalog"
 )
 
@@ -22,7 +23,7 @@ type pathNotes struct {
 	job      Backup
 	common   snapshot.Snapshot
 	given    []string
-	archiver *snapshot.Archiver
+	archiver *archiver.Archiver
 	earlier  func(ctx context.Context, otherNames bool) ([]catalog.Snapshot, error)
 
 	meant     map[string]bool // the emptied paths whose loss was accepted, as they are in the snapshot
@@ -41,7 +42,7 @@ type pathSession interface {
 	limitWalk(ctx context.Context, snap catalog.Snapshot) (context.Context, context.CancelFunc)
 }
 
-func newPathNotes(s pathSession, notes *sourceNotes, sub *subject, archiver *snapshot.Archiver) *pathNotes {
+func newPathNotes(s pathSession, notes *sourceNotes, sub *subject, archiver *archiver.Archiver) *pathNotes {
 	return &pathNotes{
 		pathSession: s, notes: notes, job: sub.job, common: sub.common, given: sub.given, archiver: archiver, earlier: sub.earlierUnder,
 		meant: map[string]bool{}, inherited: filled{},

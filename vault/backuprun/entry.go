@@ -9,6 +9,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/history"
@@ -18,7 +19,7 @@ import (
 type entryMaker struct {
 	entrySession
 	subject  *subject
-	archiver *snapshot.Archiver
+	archiver *archiver.Archiver
 	dedup    *dedup
 	refs     *references
 

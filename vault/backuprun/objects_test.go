@@ -13,7 +13,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/catalog"
 )
 
@@ -30,7 +30,7 @@ func TestManyObjects(t *testing.T) {
 		t.Helper()
 		b := Backup{Program: "test"}
 		for i := to - 1; i >= from; i-- {
-			b.Objects = append(b.Objects, snapshot.NamedStream{Name: fmt.Sprint(i), Open: func() (io.ReadCloser, error) {
+			b.Objects = append(b.Objects, archiver.NamedStream{Name: fmt.Sprint(i), Open: func() (io.ReadCloser, error) {
 				return io.NopCloser(strings.NewReader(text(i))), nil
 			}})
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 )
@@ -16,7 +17,7 @@ type Backup struct {
 	Name   string    // for a stream: the file that it becomes
 	Stream io.Reader // nil for paths
 
-	Objects []snapshot.NamedStream // `put` of several files: each is an object of its own
+	Objects []archiver.NamedStream // `put` of several files: each is an object of its own
 
 	Carry *Carry // for a tree that comes from another snapshot
 
@@ -32,7 +33,7 @@ type Backup struct {
 	// paths that hold no files any more, which are listed in Snapshot.Emptied otherwise.
 	AllowEmpty bool
 	Settings   snapshot.Settings // of this machine; the snapshot carries them unless a recent one has the same
-	Archive    snapshot.ArchiveOptions
+	Archive    archiver.Options
 	Count      *object.Counters // for progress bars; may be nil
 
 	// A checkpoint is made when so much time has passed or so much was stored since

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/content"
 	"holdfast/vault/object"
 )
@@ -13,12 +14,12 @@ import (
 // sourceReader turns what is backed up into a tree: paths, a stream, objects, or the tree of another snapshot.
 type sourceReader struct {
 	subject  *subject
-	archiver *snapshot.Archiver
+	archiver *archiver.Archiver
 	paths    *pathNotes
 	store    snapshot.Store // takes a carried tree
 }
 
-func (s session) newSourceReader(sub *subject, archiver *snapshot.Archiver, store snapshot.Store) *sourceReader {
+func (s session) newSourceReader(sub *subject, archiver *archiver.Archiver, store snapshot.Store) *sourceReader {
 	return &sourceReader{subject: sub, archiver: archiver, paths: newPathNotes(s, s.openNotes(), sub, archiver), store: store}
 }
 

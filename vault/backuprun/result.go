@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/denial"
 )
@@ -14,7 +15,7 @@ type Result struct {
 	Final      replica.Final
 	Snapshot   snapshot.Snapshot
 	Unread     []snapshot.Unread
-	Notes      snapshot.Notes
+	Notes      archiver.Notes
 	Durability Durability
 	Law        []string    // who holds more of its last entry than may be lost together, a line each
 	Segments   int         // that this run introduced, those of its checkpoints included

@@ -7,12 +7,13 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 )
 
 // SincePrevious tells what a backup has added or changed since this device's last complete backup
-// of the same source; see snapshot.Since. It needs read rights.
+// of the same source; see archiver.Since. It needs read rights.
 func SincePrevious(ctx context.Context, opened *vault.Session, r Result, tell func(path string, n *snapshot.Node, existed bool)) error {
 	s := sessionOf(opened)
 	if err := s.CheckRead(); err != nil {
@@ -32,7 +33,7 @@ func SincePrevious(ctx context.Context, opened *vault.Session, r Result, tell fu
 		return err
 	}
 	defer view.Close()
-	return snapshot.Since(ctx, view, before.Info.Root, r.Snapshot.Root, tell)
+	return archiver.Since(ctx, view, before.Info.Root, r.Snapshot.Root, tell)
 }
 
 // previousBackup returns this device's last complete backup of a source. Without one the result is
@@ -52,8 +53,8 @@ func (s session) previousBackup(ctx context.Context, source [16]byte, skip func(
 	return catalog.Snapshot{Closed: closed}, nil
 }
 
-// OpenPrevious returns the ArchiveOptions.Compare for a dry run of a backup. It needs read rights, and stores nothing.
-func OpenPrevious(ctx context.Context, opened *vault.Session, b Backup) (p *snapshot.Previous, done func(), err error) {
+// OpenPrevious returns the archiver.Options.Compare for a dry run of a backup. It needs read rights, and stores nothing.
+func OpenPrevious(ctx context.Context, opened *vault.Session, b Backup) (p *archiver.Previous, done func(), err error) {
 	s := sessionOf(opened)
 	if err := s.CheckRead(); err != nil {
 		return nil, nil, err
@@ -64,11 +65,11 @@ func OpenPrevious(ctx context.Context, opened *vault.Session, b Backup) (p *snap
 	}
 	before, err := s.previousBackup(ctx, sub.source(), func(ident.CID) bool { return false })
 	if err != nil || !before.Open {
-		return snapshot.NoPrevious(), func() {}, cmp.Or(err, before.Closed)
+		return archiver.NoPrevious(), func() {}, cmp.Or(err, before.Closed)
 	}
 	view, err := s.Catalog.Read(ctx, before, nil)
 	if err != nil {
 		return nil, nil, err
 	}
-	return snapshot.NewPrevious(view, before.Info.Root, before.Info.Span()), func() { view.Close() }, nil
+	return archiver.NewPrevious(view, before.Info.Root, before.Info.Span()), func() { view.Close() }, nil
 }

@@ -17,6 +17,7 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/placement"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -332,7 +333,7 @@ func TestKeptAfterFailedCheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer v.Close()
-	r := snapshot.Restorer{Source: v, Options: snapshot.RestoreOptions{Target: t.TempDir()}}
+	r := restorer.Restorer{Source: v, Options: restorer.Options{Target: t.TempDir()}}
 	sum, err := r.Restore(t.Context(), snap.Info.Root, "/")
 	if err != nil || sum.Failed > 0 || sum.Files < 3 {
 		t.Errorf("what was kept does not restore: %+v, %v", sum, err)

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/pieces"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
@@ -17,7 +18,7 @@ import (
 type lookedUp struct {
 	dedup    *dedup
 	source   snapshot.Source
-	previous *snapshot.Previous
+	previous *archiver.Previous
 	own      *index.OwnChunks
 
 	lookups  sync.Mutex
@@ -25,7 +26,7 @@ type lookedUp struct {
 }
 
 func (d *dedup) newLookedUp(src snapshot.Source, snap snapshot.Snapshot, own *index.OwnChunks) *lookedUp {
-	l := &lookedUp{dedup: d, source: src, own: own, previous: snapshot.NewPrevious(src, snap.Root, snap.Span())}
+	l := &lookedUp{dedup: d, source: src, own: own, previous: archiver.NewPrevious(src, snap.Root, snap.Span())}
 	l.previous.Ahead, l.previous.Partly = l.nodes, snap.Stats.Attributes > 0
 	return l
 }

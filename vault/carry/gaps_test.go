@@ -18,6 +18,8 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
+	"holdfast/snapshot/restorer"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
@@ -91,7 +93,7 @@ func (m moving) put(texts ...string) {
 	var b backuprun.Backup
 	for i, text := range texts {
 		open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
-		b.Objects = append(b.Objects, snapshot.NamedStream{Name: string(rune('a' + i)), Open: open})
+		b.Objects = append(b.Objects, archiver.NamedStream{Name: string(rune('a' + i)), Open: open})
 	}
 	_, err := backuprun.Run(m.t.Context(), s, b)
 	must(m.t, err)
@@ -104,7 +106,7 @@ func (m moving) expectLatest(lacks []string, files ...string) {
 	defer s.Close()
 	snap, err := s.Catalog.Resolve(m.t.Context(), "latest", catalog.Filter{})
 	must(m.t, err)
-	if count, _ := snap.Info.UnreadIn("/", snapshot.RestoreOptions{}); int(count) != len(lacks) {
+	if count, _ := restorer.UnreadIn(snap.Info, "/", restorer.Options{}); int(count) != len(lacks) {
 		m.t.Errorf("a restore warns of %d files, want %q", count, lacks)
 	}
 	if got, more := snap.Info.Missing(); more || len(got) != len(lacks) || len(got) > 0 && got[0] != snapshot.PathIn(lacks[0]) {

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/replica/poll"
 )
 
@@ -126,7 +127,7 @@ func (h AllHosts) IsNamed(snap Snapshot) bool { return slices.Contains(h.named, 
 func (h AllHosts) WithEarlyPasses() AllHosts {
 	h.targets = map[string]*hostTarget{}
 	for _, folder := range h.folders {
-		h.targets[folder] = &hostTarget{shared: snapshot.NewShared(), early: snapshot.NewEarly()}
+		h.targets[folder] = &hostTarget{shared: restorer.NewShared(), early: restorer.NewEarly()}
 	}
 	return h
 }
@@ -138,11 +139,11 @@ func (h AllHosts) WithEarlyPasses() AllHosts {
 // restored first, or the newest if nothing may be replaced. A source that fails is reported to warn, and
 // its error is returned after the others are restored. If nothing may be replaced, an older version would
 // keep its place for good: so a failed file, or all paths of a failed source, are left out of the host's older sources.
-func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn func(string, ...any), one func(Snapshot, snapshot.RestoreOptions) error) error {
+func (h AllHosts) Restore(ctx context.Context, o restorer.Options, warn func(string, ...any), one func(Snapshot, restorer.Options) error) error {
 	if len(h.newest) == 0 {
 		return fmt.Errorf("%w: there is none to restore", ErrNoSnapshot)
 	}
-	order, never := slices.All(h.newest), o.Overwrite == snapshot.Never
+	order, never := slices.All(h.newest), o.Overwrite == restorer.Never
 	if never {
 		order = slices.Backward(h.newest)
 	}
@@ -175,7 +176,7 @@ func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn f
 
 // target begins one pass over a folder.
 func (h AllHosts) target(top, folder string) *hostTarget {
-	t := *cmp.Or(h.targets[folder], &hostTarget{shared: snapshot.NewShared()})
+	t := *cmp.Or(h.targets[folder], &hostTarget{shared: restorer.NewShared()})
 	t.path, t.failed = filepath.Join(top, folder), map[string]bool{}
 	return &t
 }
@@ -193,8 +194,8 @@ func (h AllHosts) beside(i int) (scopes []snapshot.Scope) {
 // hostTarget is what the restores into one folder share.
 type hostTarget struct {
 	path   string
-	shared *snapshot.Shared
-	early  *snapshot.Early
+	shared *restorer.Shared
+	early  *restorer.Early
 	failed map[string]bool // paths that older sources must not fill
 
 	allFailed bool // older sources must fill nothing
@@ -208,10 +209,10 @@ func (f *hostTarget) leave(paths []string) {
 	}
 }
 
-func (f *hostTarget) options(o snapshot.RestoreOptions, beside []snapshot.Scope) snapshot.RestoreOptions {
+func (f *hostTarget) options(o restorer.Options, beside []snapshot.Scope) restorer.Options {
 	o.Target, o.Shared, o.Beside, o.Leave = f.path, f.shared, beside, maps.Clone(f.failed)
 	o.Early, o.NoLink = f.early, true
-	progress, never := o.Progress, o.Overwrite == snapshot.Never
+	progress, never := o.Progress, o.Overwrite == restorer.Never
 	o.Progress = func(e snapshot.Event) {
 		if never && e.Action == snapshot.Failed {
 			f.failed[e.Path] = true

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/object"
 )
 
@@ -32,14 +33,14 @@ func TestOlderSourcesLeaveWhatIsMissing(t *testing.T) {
 		target       string
 		left, beside int
 	}
-	for overwrite, want := range map[snapshot.Overwrite][]call{
-		snapshot.Never:  {{2, db, 0, 1}, {1, web, 0, 0}, {0, db, failures, 1}},
-		snapshot.Always: {{0, db, 0, 1}, {1, web, 0, 0}, {2, db, 0, 1}},
+	for overwrite, want := range map[restorer.Overwrite][]call{
+		restorer.Never:  {{2, db, 0, 1}, {1, web, 0, 0}, {0, db, failures, 1}},
+		restorer.Always: {{0, db, 0, 1}, {1, web, 0, 0}, {2, db, 0, 1}},
 	} {
 		var got []call
 		events := 0
-		options := snapshot.RestoreOptions{Target: "out", Overwrite: overwrite, Progress: func(snapshot.Event) { events++ }}
-		err := threeSources().Restore(t.Context(), options, t.Errorf, func(snap Snapshot, o snapshot.RestoreOptions) error {
+		options := restorer.Options{Target: "out", Overwrite: overwrite, Progress: func(snapshot.Event) { events++ }}
+		err := threeSources().Restore(t.Context(), options, t.Errorf, func(snap Snapshot, o restorer.Options) error {
 			for i := 0; i < failures && got == nil; i++ {
 				o.Progress(snapshot.Event{Action: snapshot.Failed, Path: fmt.Sprint("/srv/", i), Err: object.ErrOutOfReach})
 			}
@@ -56,17 +57,17 @@ func TestOlderSourcesLeaveWhatIsMissing(t *testing.T) {
 func TestOneLostSourceStopsNoOther(t *testing.T) {
 	gone := fmt.Errorf("restore: %w", object.ErrLost)
 	for _, c := range []struct {
-		overwrite snapshot.Overwrite
+		overwrite restorer.Overwrite
 		err       error
 		want      int
 	}{
-		{snapshot.Always, gone, 3},
-		{snapshot.Always, fmt.Errorf("restore: %w", snapshot.ErrFull), 1},
-		{snapshot.Never, gone, 2}, // an older source of its host would take its place for good
+		{restorer.Always, gone, 3},
+		{restorer.Always, fmt.Errorf("restore: %w", snapshot.ErrFull), 1},
+		{restorer.Never, gone, 2}, // an older source of its host would take its place for good
 	} {
 		done, warned := 0, false
-		err := threeSources().Restore(t.Context(), snapshot.RestoreOptions{Overwrite: c.overwrite}, func(string, ...any) { warned = true },
-			func(Snapshot, snapshot.RestoreOptions) error {
+		err := threeSources().Restore(t.Context(), restorer.Options{Overwrite: c.overwrite}, func(string, ...any) { warned = true },
+			func(Snapshot, restorer.Options) error {
 				if done++; done == 1 {
 					return c.err
 				}
@@ -87,7 +88,7 @@ func TestFailedSourceHoldsBackOnlyItsPaths(t *testing.T) {
 		h := threeSources()
 		h.newest[2].Info.Paths = [][]byte{[]byte(source)}
 		var got []string
-		err := h.Restore(t.Context(), snapshot.RestoreOptions{Overwrite: snapshot.Never}, t.Logf, func(_ Snapshot, o snapshot.RestoreOptions) error {
+		err := h.Restore(t.Context(), restorer.Options{Overwrite: restorer.Never}, t.Logf, func(_ Snapshot, o restorer.Options) error {
 			if got = append(got, fmt.Sprint(o.Target, " ", o.Leave)); len(got) == 1 {
 				return object.ErrLost
 			}

@@ -13,6 +13,8 @@ import (
 
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
+	"holdfast/snapshot/restorer"
 )
 
 // oneEmptyFile stores a snapshot that has one tree object and no data.
@@ -37,11 +39,11 @@ func (s intoOneEmptyFile) Tree(_ context.Context, p []byte) (seal.ChunkID, error
 // The user names the target, which may be a link, but not the hosts' folders in it.
 func TestHostFolderIsNoLink(t *testing.T) {
 	store := &oneEmptyFile{}
-	root, _, err := (&snapshot.Archiver{Sink: intoOneEmptyFile{store}}).Stream(t.Context(), "file", strings.NewReader(""))
+	root, _, err := (&archiver.Archiver{Sink: intoOneEmptyFile{store}}).Stream(t.Context(), "file", strings.NewReader(""))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, o := range []snapshot.RestoreOptions{{DryRun: true}, {}, {Overwrite: snapshot.Never}} {
+	for _, o := range []restorer.Options{{DryRun: true}, {}, {Overwrite: restorer.Never}} {
 		dry := o.DryRun
 		outside, target := t.TempDir(), filepath.Join(t.TempDir(), "link")
 		live := filepath.Join(outside, "file")
@@ -49,8 +51,8 @@ func TestHostFolderIsNoLink(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.Target = target
-		err := threeSources().Restore(t.Context(), o, t.Logf, func(_ Snapshot, o snapshot.RestoreOptions) error {
-			_, err := (&snapshot.Restorer{Source: store, Options: o}).Restore(t.Context(), root, "/")
+		err := threeSources().Restore(t.Context(), o, t.Logf, func(_ Snapshot, o restorer.Options) error {
+			_, err := (&restorer.Restorer{Source: store, Options: o}).Restore(t.Context(), root, "/")
 			return err
 		})
 		if p, _ := os.ReadFile(live); string(p) != "live" || !errors.Is(err, snapshot.ErrInTheWay) {

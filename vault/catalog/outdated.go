@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 )
 
 // Data is one snapshot, opened for reading.
@@ -26,9 +27,9 @@ const maxAlike = 30
 // Outdated returns what one of Snapshots has, and newer ones in its folder show as deleted. It must
 // not be restored: an old journal beside a newer database would roll that back. With an error there
 // may be more. Nothing is read unless sources overlap.
-func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapshot) (Data, error)) (out snapshot.Outdated, first error) {
+func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapshot) (Data, error)) (out restorer.Outdated, first error) {
 	i := h.index(snap)
-	out = snapshot.Outdated{}
+	out = restorer.Outdated{}
 	var doubt error
 	compared := map[string]int{} // by scope
 	for k := len(h.newest) - 1; k > i; k-- {
@@ -46,8 +47,8 @@ func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapsho
 		}
 		if scope := fmt.Sprint(paths, *newer.Info.Omitted, missing); compared[scope] < maxAlike {
 			away := false
-			first = cmp.Or(first, withData(snap, read, func(then snapshot.Opened) error {
-				return withData(newer, read, func(now snapshot.Opened) (err error) {
+			first = cmp.Or(first, withData(snap, read, func(then restorer.Opened) error {
+				return withData(newer, read, func(now restorer.Opened) (err error) {
 					away, err = out.Add(ctx, then, now, paths)
 					return err
 				})
@@ -62,7 +63,7 @@ func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapsho
 
 // Leftovers returns, sorted, those of a snapshot's outdated paths that are in the target all the same.
 // What a newer snapshot has too is judged with that one: a deleted file may have been put back.
-func (h AllHosts) Leftovers(ctx context.Context, snap Snapshot, gone snapshot.Outdated, target string, read func(Snapshot) (Data, error)) []string {
+func (h AllHosts) Leftovers(ctx context.Context, snap Snapshot, gone restorer.Outdated, target string, read func(Snapshot) (Data, error)) []string {
 	i := h.index(snap)
 	found := map[string]onDisk{} // by outdated path: what shows that it is the snapshot's
 	for path, item := range gone {
@@ -72,7 +73,7 @@ func (h AllHosts) Leftovers(ctx context.Context, snap Snapshot, gone snapshot.Ou
 		case item.Is(info):
 			found[path] = onDisk{path, info}
 		case item.Type == snapshot.Dir && info.IsDir() && !slices.ContainsFunc(h.beside(i), names):
-			_ = withData(snap, read, func(then snapshot.Opened) error { // its own restore reports an error
+			_ = withData(snap, read, func(then restorer.Opened) error { // its own restore reports an error
 				if f, ok := fileFrom(ctx, then, target, path); ok {
 					found[path] = f
 				}
@@ -84,7 +85,7 @@ func (h AllHosts) Leftovers(ctx context.Context, snap Snapshot, gone snapshot.Ou
 		if h.folders[k] != h.folders[i] {
 			continue
 		}
-		_ = withData(h.newest[k], read, func(now snapshot.Opened) error { // its own restore reports an error
+		_ = withData(h.newest[k], read, func(now restorer.Opened) error { // its own restore reports an error
 			maps.DeleteFunc(found, func(_ string, f onDisk) bool { return now.Has(ctx, f.path, f.info) })
 			return nil
 		})
@@ -100,7 +101,7 @@ type onDisk struct {
 
 // fileFrom finds one of a snapshot's files below a folder of the target. The folder's own time says
 // nothing after an interrupted restore.
-func fileFrom(ctx context.Context, snap snapshot.Opened, target, dir string) (onDisk, bool) {
+func fileFrom(ctx context.Context, snap restorer.Opened, target, dir string) (onDisk, bool) {
 	entries, _ := os.ReadDir(filepath.Join(target, dir)) // a restore can read the folders that it has not finished
 	for _, e := range entries {
 		path := dir + "/" + e.Name()
@@ -119,11 +120,11 @@ func (h AllHosts) index(snap Snapshot) int {
 	return slices.IndexFunc(h.newest, func(s Snapshot) bool { return s.Link.CID == snap.Link.CID })
 }
 
-func withData(snap Snapshot, read func(Snapshot) (Data, error), do func(snapshot.Opened) error) error {
+func withData(snap Snapshot, read func(Snapshot) (Data, error), do func(restorer.Opened) error) error {
 	data, err := read(snap)
 	if err != nil {
 		return err
 	}
 	defer data.Close()
-	return do(snapshot.Opened{Snapshot: snap.Info, Source: data})
+	return do(restorer.Opened{Snapshot: snap.Info, Source: data})
 }

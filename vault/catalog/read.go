@@ -16,7 +16,7 @@ type View struct {
 	Snapshot Snapshot
 }
 
-// SnapshotsOf tells a snapshot.Restorer which backup a tree is of, so that it deletes nothing that was left out.
+// SnapshotsOf tells a restorer.Restorer which backup a tree is of, so that it deletes nothing that was left out.
 func (v View) SnapshotsOf(root seal.ChunkID) []snapshot.Snapshot {
 	if root != v.Snapshot.Info.Root {
 		return nil

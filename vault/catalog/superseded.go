@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 )
 
 // Superseded adds to o.Leave the paths of one of Snapshots that newer ones in its folder supply. Writing them would
 // roll back what an earlier run has restored. With an error there may be more. Nothing is read unless
 // sources overlap, and of newer ones with the same scope the last that had its disks stands for all.
-func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o snapshot.RestoreOptions, read func(Snapshot) (Data, error)) (conflicts map[string]error, first error) {
+func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o restorer.Options, read func(Snapshot) (Data, error)) (conflicts map[string]error, first error) {
 	conflicts = map[string]error{}
 	i, own := h.index(snap), snap.Info.Scope()
 	compared := map[string]int{} // by scope
@@ -24,9 +24,9 @@ func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o snapshot.Rest
 		missing, _ := newer.Info.Missing()
 		if scope := fmt.Sprint(paths, newer.Info.Omitted, missing, newer.ListID()); len(paths) > 0 && compared[scope] < maxAlike {
 			rest := false
-			first = cmp.Or(first, withData(snap, read, func(then snapshot.Opened) error {
-				return withData(newer, read, func(now snapshot.Opened) (err error) {
-					rest, err = snapshot.Superseded(ctx, then, now, o, conflicts)
+			first = cmp.Or(first, withData(snap, read, func(then restorer.Opened) error {
+				return withData(newer, read, func(now restorer.Opened) (err error) {
+					rest, err = restorer.Superseded(ctx, then, now, o, conflicts)
 					return err
 				})
 			}))

@@ -29,7 +29,7 @@ func (c *Stored) Close() {
 	}
 }
 
-// OwnFolders tells a snapshot.Restorer which folders hold this machine's keys and state.
+// OwnFolders tells a restorer.Restorer which folders hold this machine's keys and state.
 func (c *Stored) OwnFolders() []string {
 	if c.relisted == nil {
 		return nil
@@ -37,7 +37,7 @@ func (c *Stored) OwnFolders() []string {
 	return c.relisted.s.Home.StateDirs()
 }
 
-// SnapshotsOf tells a snapshot.Restorer that these chunks are a vault's, and that their snapshot is
+// SnapshotsOf tells a restorer.Restorer that these chunks are a vault's, and that their snapshot is
 // not known here. A catalog.View knows it.
 func (c *Stored) SnapshotsOf(seal.ChunkID) []snapshot.Snapshot { return nil }
 

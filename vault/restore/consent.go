@@ -3,7 +3,7 @@ package restore
 import (
 	"context"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -12,20 +12,20 @@ import (
 
 // consent is what the passes over one snapshot may replace.
 type consent struct {
-	overwrite  snapshot.Overwrite
+	overwrite  restorer.Overwrite
 	keepClosed bool // the user was asked about files, and not about permissions
 }
 
 // unasked returns what the options alone allow.
-func unasked(o snapshot.RestoreOptions) consent {
-	if o.Overwrite == snapshot.IfOutdated && o.Delete {
-		return consent{overwrite: snapshot.IfChanged}
+func unasked(o restorer.Options) consent {
+	if o.Overwrite == restorer.IfOutdated && o.Delete {
+		return consent{overwrite: restorer.IfChanged}
 	}
 	return consent{o.Overwrite, o.KeepClosed}
 }
 
 // consentFor returns what is settled for a snapshot so far.
-func (r *Run) consentFor(snap catalog.Snapshot, o snapshot.RestoreOptions) consent {
+func (r *Run) consentFor(snap catalog.Snapshot, o restorer.Options) consent {
 	if c, settled := r.consents[snap.Link.CID]; settled {
 		return c
 	}
@@ -33,7 +33,7 @@ func (r *Run) consentFor(snap catalog.Snapshot, o snapshot.RestoreOptions) conse
 }
 
 // consented returns the options of a pass with that consent.
-func (r *Run) consented(p Pass) snapshot.RestoreOptions {
+func (r *Run) consented(p Pass) restorer.Options {
 	c := r.consentFor(p.Snapshot, p.Options)
 	p.Options.Overwrite, p.Options.KeepClosed = c.overwrite, c.keepClosed
 	return p.Options
@@ -43,7 +43,7 @@ func (r *Run) consented(p Pass) snapshot.RestoreOptions {
 func (r *Run) settleConsent(ctx context.Context, p Pass) error {
 	o, id := p.Options, p.Snapshot.Link.CID
 	_, settled := r.consents[id]
-	isOpen := !settled && o.Overwrite == snapshot.IfOutdated && !o.KeepOlder
+	isOpen := !settled && o.Overwrite == restorer.IfOutdated && !o.KeepOlder
 	canAsk := r.cfg.Ask != nil && !o.DryRun
 	if !isOpen || !canAsk || EmptyFolder(o.Target) {
 		return nil
@@ -56,10 +56,10 @@ func (r *Run) settleConsent(ctx context.Context, p Pass) error {
 		r.consents[id] = unasked(o)
 		return nil
 	case !r.cfg.Ask(ctx, o.Target, found):
-		r.consents[id] = consent{overwrite: snapshot.IfOutdated}
+		r.consents[id] = consent{overwrite: restorer.IfOutdated}
 		return context.Cause(ctx)
 	}
-	r.consents[id] = consent{overwrite: snapshot.IfChanged, keepClosed: true}
+	r.consents[id] = consent{overwrite: restorer.IfChanged, keepClosed: true}
 	delete(r.inUse.checked, p.key()) // it has looked only at the files that were to be replaced without asking
 	if err := r.findInUse(ctx, p); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (r *Run) settleConsent(ctx context.Context, p Pass) error {
 
 // findChanged makes a dry run. It reads the target's files only if there is a question to ask, which must then count
 // all that a yes would replace.
-func (p Pass) findChanged(ctx context.Context) (snapshot.Summary, error) {
+func (p Pass) findChanged(ctx context.Context) (restorer.Summary, error) {
 	verifies := !p.Options.NoVerify
 	o := &p.Options
 	o.DryRun, o.Delete, o.Verify, o.NoVerify = true, false, false, true

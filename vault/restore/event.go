@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -21,14 +22,14 @@ type Item struct {
 type Ended struct {
 	Snapshot catalog.Snapshot
 	Path     string
-	Options  snapshot.RestoreOptions
-	Summary  snapshot.Summary
+	Options  restorer.Options
+	Summary  restorer.Summary
 	Err      error // what has ended the pass early
 
 	Took      time.Duration
 	Decoded   int64              // see object.Counters
 	Fetched   int64              // the same, with the early passes
-	Overwrite snapshot.Overwrite // that the pass has used, which Delete or the user's answer may have decided
+	Overwrite restorer.Overwrite // that the pass has used, which Delete or the user's answer may have decided
 	Nothing   bool               // Include has selected nothing in it
 }
 

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 )
 
 // early runs pass once for each pattern of Config.First. Only what would end the full restore ends it:
 // that one reports the failures.
-func (r *Run) early(ctx context.Context, o snapshot.RestoreOptions, pass func(snapshot.RestoreOptions) error) error {
+func (r *Run) early(ctx context.Context, o restorer.Options, pass func(restorer.Options) error) error {
 	for i, m := range r.cfg.First {
 		start := time.Now()
 		if err := r.fetch(ctx, m); err != nil {
@@ -38,7 +39,7 @@ func (r *Run) fetch(ctx context.Context, first *snapshot.Matcher) error {
 }
 
 // earlyIn is the early pass over one snapshot.
-func (r *Run) earlyIn(ctx context.Context, snap catalog.Snapshot, path string, o snapshot.RestoreOptions) error {
+func (r *Run) earlyIn(ctx context.Context, snap catalog.Snapshot, path string, o restorer.Options) error {
 	next := o.Progress
 	o.Progress = func(e snapshot.Event) {
 		if e.Kept && r.keepsUnasked(snap) {
@@ -55,7 +56,7 @@ func (r *Run) earlyIn(ctx context.Context, snap catalog.Snapshot, path string, o
 	r.fetchedEarly[snap.ID()] += count.Fetched.Load()
 	r.first.Files += sum.Files + sum.Others + sum.Skipped
 	r.first.Bytes += sum.Bytes + sum.SkippedBytes
-	r.first.Lacking = r.first.Lacking || snap.Doubt != nil || snap.Info.MayLack(path, snapshot.RestoreOptions{Include: o.First, Exclude: o.Exclude})
+	r.first.Lacking = r.first.Lacking || snap.Doubt != nil || restorer.MayLack(snap.Info, path, restorer.Options{Include: o.First, Exclude: o.Exclude})
 	if r.first.Failed += sum.Failed; err != nil {
 		r.first.Failed++
 	}

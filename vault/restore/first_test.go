@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -18,25 +19,25 @@ func TestFirstIsNotReadyWithoutWhatABackupMissed(t *testing.T) {
 		var ready Ready
 		r := New(Source{}, Config{First: []*snapshot.Matcher{m}, Tell: func(e Event) { ready, _ = e.(Ready) }})
 		r.passOver(unfinished, ErrUnfinished)
-		if err := errors.Join(err, r.early(t.Context(), snapshot.RestoreOptions{}, func(snapshot.RestoreOptions) error { return nil })); err != nil {
+		if err := errors.Join(err, r.early(t.Context(), restorer.Options{}, func(restorer.Options) error { return nil })); err != nil {
 			t.Fatal(err)
 		}
 		if ready.Lacking != lacks || lacks && ready.Usable() {
 			t.Errorf("%s beside an unfinished backup: %+v", pattern, ready)
 		}
-		if unread.MayLack("/", snapshot.RestoreOptions{Include: m}) != lacks {
+		if restorer.MayLack(unread, "/", restorer.Options{Include: m}) != lacks {
 			t.Errorf("%s with an unread file: want %v", pattern, lacks)
 		}
 	}
 }
 
 func TestDeleteIsRefusedWhereOthersWriteToo(t *testing.T) {
-	r := New(Source{}, Config{Options: snapshot.RestoreOptions{Delete: true}, First: make([]*snapshot.Matcher, 1)})
+	r := New(Source{}, Config{Options: restorer.Options{Delete: true}, First: make([]*snapshot.Matcher, 1)})
 	for want, err := range map[error]error{
 		ErrDeleteFirst: r.Single(t.Context(), catalog.Snapshot{}, "/", false),
 		ErrDeleteHosts: r.Hosts(t.Context(), catalog.AllHosts{}),
 	} {
-		if !errors.Is(err, want) || !errors.Is(err, snapshot.ErrDeleteUnsafe) {
+		if !errors.Is(err, want) || !errors.Is(err, restorer.ErrDeleteUnsafe) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 	}

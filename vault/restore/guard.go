@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -18,20 +19,20 @@ var (
 	ErrDeleteHosts = errors.New("sources of one host share a folder")
 )
 
-// DeleteError says why a snapshot must not be restored with Delete. It is a snapshot.ErrDeleteUnsafe.
+// DeleteError says why a snapshot must not be restored with Delete. It is a restorer.ErrDeleteUnsafe.
 type DeleteError struct {
 	Snapshot catalog.Snapshot
 	Why      error
 }
 
 func (e *DeleteError) Error() string {
-	return fmt.Sprintf("%v with %s: %v", snapshot.ErrDeleteUnsafe, e.Snapshot.Title(), e.Why)
+	return fmt.Sprintf("%v with %s: %v", restorer.ErrDeleteUnsafe, e.Snapshot.Title(), e.Why)
 }
 
-func (e *DeleteError) Unwrap() []error { return []error{snapshot.ErrDeleteUnsafe, e.Why} }
+func (e *DeleteError) Unwrap() []error { return []error{restorer.ErrDeleteUnsafe, e.Why} }
 
 // checkDelete is the part of the guards that needs none of the snapshot's data.
-func checkDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+func checkDelete(snap catalog.Snapshot, o restorer.Options) error {
 	if err := cmp.Or(snap.Doubt, snap.Info.CheckDelete()); o.Delete && err != nil {
 		return &DeleteError{snap, err}
 	}
@@ -39,8 +40,8 @@ func checkDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 }
 
 // checkExclusions comes after the other guards, because the user can overcome only this one.
-func checkExclusions(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
-	if err := snap.Info.CheckExclusions(o); o.Delete && err != nil {
+func checkExclusions(snap catalog.Snapshot, o restorer.Options) error {
+	if err := restorer.CheckExclusions(snap.Info, o); o.Delete && err != nil {
 		return &DeleteError{snap, err}
 	}
 	return nil
@@ -51,8 +52,8 @@ const clockSlack = time.Second
 
 // guard returns the options with which a pass is safe, or a DeleteError. The Restorer would refuse
 // too, but only after Config.Ask has put its question.
-func (r *Run) guard(ctx context.Context, p Pass) (snapshot.RestoreOptions, error) {
-	o := p.Snapshot.Info.Limit(p.Options)
+func (r *Run) guard(ctx context.Context, p Pass) (restorer.Options, error) {
+	o := restorer.Limit(p.Snapshot.Info, p.Options)
 	o.Check, o.Sync, o.Lost = r.src.Check, true, isLost
 	if stored := p.Snapshot.When(); !stored.IsZero() && stored.Add(clockSlack).Before(o.Started) { // its device's clock was ahead
 		o.Started = stored

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -20,7 +20,7 @@ var (
 // that fails does not stop the others, and the first such error is returned.
 func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	if r.cfg.Options.Delete {
-		return fmt.Errorf("%w: %w", snapshot.ErrDeleteUnsafe, ErrDeleteHosts)
+		return fmt.Errorf("%w: %w", restorer.ErrDeleteUnsafe, ErrDeleteHosts)
 	}
 	if err := r.CheckHosts(ctx, hosts); err != nil {
 		return err
@@ -32,8 +32,8 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	if len(r.cfg.First) > 0 {
 		early = hosts.WithEarlyPasses()
 	}
-	err := r.early(ctx, o, func(o snapshot.RestoreOptions) error {
-		return early.Restore(ctx, o, func(string, ...any) {}, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+	err := r.early(ctx, o, func(o restorer.Options) error {
+		return early.Restore(ctx, o, func(string, ...any) {}, func(snap catalog.Snapshot, o restorer.Options) error {
 			return r.earlyIn(ctx, snap, "/", r.BesideNewer(ctx, hosts, snap, o))
 		})
 	})
@@ -52,9 +52,9 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 		}
 		r.tell(failed)
 	}
-	err = hosts.Restore(ctx, o, warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+	err = hosts.Restore(ctx, o, warn, func(snap catalog.Snapshot, o restorer.Options) error {
 		r.tell(Begun{snap, o.Target})
-		if !hosts.IsNamed(snap) && snap.Info.EmptiedIn("/", o) {
+		if !hosts.IsNamed(snap) && restorer.EmptiedIn(snap.Info, "/", o) {
 			r.out.Emptied = true
 		}
 		return r.full(ctx, snap, "/", r.BesideNewer(ctx, hosts, snap, o))

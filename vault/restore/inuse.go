@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/system/inuse"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filetarget"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 )
@@ -94,7 +95,7 @@ func (r *Run) CheckHosts(ctx context.Context, hosts catalog.AllHosts) error {
 		}
 	}
 	silent := New(r.src, Config{})
-	_ = hosts.Restore(ctx, r.cfg.Options, func(string, ...any) {}, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+	_ = hosts.Restore(ctx, r.cfg.Options, func(string, ...any) {}, func(snap catalog.Snapshot, o restorer.Options) error {
 		p := Pass{Snapshot: snap, Path: "/", Options: o}
 		if _, tried := r.inUse.checked[p.key()]; tried {
 			return nil
@@ -175,7 +176,7 @@ func (r *Run) lookForInUse(ctx context.Context, p Pass) (seemsSame bool, _ error
 	changes := targetChanges{target: realPath(o.Target), path: p.Path}
 	changes.isFile = filetarget.IsFile(o.Target) || r.inUse.isDeletedFile(changes.target)
 	o.DryRun, o.Counters, o.Early, o.First, o.Shared = true, nil, nil, nil, nil
-	byContent := o.Overwrite == snapshot.IfChanged || o.Verify
+	byContent := o.Overwrite == restorer.IfChanged || o.Verify
 	o.Progress = func(e snapshot.Event) {
 		path, changed := changes.of(e)
 		isSameFile := e.Action == snapshot.Unchanged && !e.Kept && e.Type == snapshot.File

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 )
@@ -39,10 +39,10 @@ func (r *Run) checkLoss(ctx context.Context, snap catalog.Snapshot, path string)
 	}
 }
 
-func spareExisting(o *snapshot.RestoreOptions) {
+func spareExisting(o *restorer.Options) {
 	o.Delete, o.KeepOlder = false, true
-	if o.Overwrite != snapshot.Never {
-		o.Overwrite = snapshot.IfOutdated
+	if o.Overwrite != restorer.Never {
+		o.Overwrite = restorer.IfOutdated
 	}
 }
 
@@ -75,8 +75,8 @@ func (r *Run) lostBy(ctx context.Context, l catalog.Loss, later catalog.Snapshot
 		defer data[i].Close()
 	}
 	return slices.DeleteFunc(sites, func(s lossSite) bool {
-		before := snapshot.Rooted{Source: data[0], Root: l.Last.Info.Root, Path: s.pathIn(l.Last)}
-		after := snapshot.Rooted{Source: data[1], Root: later.Info.Root, Path: s.pathIn(later)}
+		before := restorer.Rooted{Source: data[0], Root: l.Last.Info.Root, Path: s.pathIn(l.Last)}
+		after := restorer.Rooted{Source: data[1], Root: later.Info.Root, Path: s.pathIn(later)}
 		return !r.cfg.Options.HasLost(ctx, before, after, s.rel)
 	})
 }

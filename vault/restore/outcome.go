@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 )
@@ -15,7 +16,7 @@ type Outcome struct {
 	Otherwise        bool // something has failed for another reason than missing shards
 
 	Failed, Renamed int64
-	Withheld        int64 // of Failed, those that are snapshot.ErrHoldsBackups
+	Withheld        int64 // of Failed, those that are restorer.ErrHoldsBackups
 	InTheWay        int64 // of Failed, those that are snapshot.ErrInTheWay
 	Unset           int   // kinds of metadata that the target did not take
 	// Kept are the files that differ from the snapshot's, and stay only by default. The values are their paths on the disk.
@@ -38,7 +39,7 @@ type Outcome struct {
 
 	// The patterns that have matched nothing. They are known only if no error has ended the restore.
 	UnmatchedInclude, UnmatchedExclude []string
-	Patterns                           snapshot.Patterns // of the first snapshot that was restored
+	Patterns                           restorer.Patterns // of the first snapshot that was restored
 }
 
 // Verdict is the worst of what has happened in a restore.
@@ -95,7 +96,7 @@ func (o Outcome) Decides(err error) bool {
 	return err == nil || o.Lost && !isLost(err) && errors.Is(err, object.ErrOutOfReach)
 }
 
-func (o *Outcome) add(sum snapshot.Summary) {
+func (o *Outcome) add(sum restorer.Summary) {
 	o.Failed += sum.Failed
 	o.Renamed += sum.Renamed
 	o.Unset += len(sum.Unset)
@@ -105,12 +106,12 @@ func (o *Outcome) add(sum snapshot.Summary) {
 	}
 }
 
-func touched(sum snapshot.Summary) bool {
+func touched(sum restorer.Summary) bool {
 	return sum.Files+sum.Dirs+sum.Others+sum.Skipped+sum.Failed > 0
 }
 
 func (o *Outcome) noteFailure(err error) {
-	if errors.Is(err, snapshot.ErrHoldsBackups) {
+	if errors.Is(err, restorer.ErrHoldsBackups) {
 		o.Withheld++
 	}
 	if errors.Is(err, snapshot.ErrInTheWay) {

@@ -7,22 +7,23 @@ import (
 	"testing"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/object"
 )
 
 // The verdict comes from all failures, also from those that no list has room for, and data
 // counts more than names, and names more than owners.
 func TestRestoreEnd(t *testing.T) {
-	owner := snapshot.Summary{Unset: []snapshot.Unset{{What: "owner", Count: 3}}}
-	name := snapshot.Summary{Renamed: 1, Unset: owner.Unset}
-	file := snapshot.Summary{Failed: 1, Renamed: 1}
+	owner := restorer.Summary{Unset: []restorer.Unset{{What: "owner", Count: 3}}}
+	name := restorer.Summary{Renamed: 1, Unset: owner.Unset}
+	file := restorer.Summary{Failed: 1, Renamed: 1}
 	for _, c := range []struct {
 		failures  []error
-		sum       snapshot.Summary
+		sum       restorer.Summary
 		want      Verdict
 		otherwise bool
 	}{
-		{nil, snapshot.Summary{Unknown: []string{"user x (1)"}, Newer: 1}, Whole, false},
+		{nil, restorer.Summary{Unknown: []string{"user x (1)"}, Newer: 1}, Whole, false},
 		{nil, owner, Unset, false},
 		{nil, name, Renamed, false},
 		{[]error{snapshot.ErrInTheWay}, file, Failed, true},
@@ -50,20 +51,20 @@ func TestLossCountsMoreThanAnOutage(t *testing.T) {
 func TestNothingRestored(t *testing.T) {
 	for _, c := range []struct {
 		include []string
-		sum     snapshot.Summary
+		sum     restorer.Summary
 		want    bool
 	}{
-		{[]string{"/shpo"}, snapshot.Summary{}, true},
-		{[]string{"/shpo", "!*.log"}, snapshot.Summary{}, true},
-		{[]string{"/shpo", "*.log"}, snapshot.Summary{Files: 1}, false},
-		{[]string{"/shpo"}, snapshot.Summary{Failed: 1}, false},
+		{[]string{"/shpo"}, restorer.Summary{}, true},
+		{[]string{"/shpo", "!*.log"}, restorer.Summary{}, true},
+		{[]string{"/shpo", "*.log"}, restorer.Summary{Files: 1}, false},
+		{[]string{"/shpo"}, restorer.Summary{Failed: 1}, false},
 	} {
 		m, err := Patterns(c.include)
 		if err != nil {
 			t.Fatal(err)
 		}
 		m.Match("/shop/today.log")
-		r := New(Source{}, Config{Options: snapshot.RestoreOptions{Include: m}})
+		r := New(Source{}, Config{Options: restorer.Options{Include: m}})
 		r.out.add(c.sum)
 		if got := r.Outcome().Verdict(); (got == NothingMatches) != c.want {
 			t.Errorf("%q %+v: verdict %d", c.include, c.sum, got)

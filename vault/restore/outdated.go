@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 )
@@ -17,7 +18,7 @@ var ErrOutdated = errors.New("it is in the target, but was deleted before a newe
 
 // BesideNewer returns the options for a snapshot of all hosts, without what newer sources supply or show as
 // deleted. It takes those that AllHosts.Restore gives.
-func (r *Run) BesideNewer(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) snapshot.RestoreOptions {
+func (r *Run) BesideNewer(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o restorer.Options) restorer.Options {
 	read := func(s catalog.Snapshot) (catalog.Data, error) { return r.src.Read(ctx, s, &object.Counters{}) }
 	r.leaveOutdated(ctx, hosts, snap, o, read)
 	left := len(o.Leave)
@@ -29,9 +30,9 @@ func (r *Run) BesideNewer(ctx context.Context, hosts catalog.AllHosts, snap cata
 	if len(o.Leave) > left && o.First == nil {
 		r.superseded = append(r.superseded, snap)
 	}
-	if err != nil && ctx.Err() == nil && o.Overwrite != snapshot.Never {
-		if o.Overwrite != snapshot.IfOutdated { // which replaces even less
-			o.Overwrite = snapshot.IfNewer
+	if err != nil && ctx.Err() == nil && o.Overwrite != restorer.Never {
+		if o.Overwrite != restorer.IfOutdated { // which replaces even less
+			o.Overwrite = restorer.IfNewer
 		}
 		r.consents[snap.Link.CID] = unasked(o)
 		r.tell(Uncompared{Snapshot: snap, Why: err, Spares: true})
@@ -42,7 +43,7 @@ func (r *Run) BesideNewer(ctx context.Context, hosts catalog.AllHosts, snap cata
 
 // leaveOutdated adds to o.Leave what newer sources of the host show as deleted. Only the full pass lists
 // it. An early pass names leftovers too: a database that starts after it would consume an old journal.
-func (r *Run) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions, read func(catalog.Snapshot) (catalog.Data, error)) {
+func (r *Run) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o restorer.Options, read func(catalog.Snapshot) (catalog.Data, error)) {
 	gone, err := hosts.Outdated(ctx, snap, read)
 	for path := range gone {
 		o.Leave[path] = true

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 )
 
 // stepAside gives a report inside the target a temporary name that Delete spares, and removes the
@@ -24,7 +24,7 @@ func (r *Report) stepAside() error {
 		return err
 	}
 	dir, name := filepath.Split(final)
-	r.final, r.Path, r.inTarget = final, dir+snapshot.ReportPrefix+name, true
+	r.final, r.Path, r.inTarget = final, dir+restorer.ReportPrefix+name, true
 	_ = linkguard.Remove(r.Path) // if it stays, open fails
 	return nil
 }

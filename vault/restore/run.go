@@ -13,6 +13,7 @@ import (
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filetarget"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -54,7 +55,7 @@ func FromData(data catalog.Data, cat *catalog.Catalog) Source {
 // Config says what a Run does. Its functions may be nil.
 type Config struct {
 	// Options are what was asked for. The Run adds the guards.
-	Options snapshot.RestoreOptions
+	Options restorer.Options
 	// OverwriteInUse also restores the files of databases that are in use; see InUseError.
 	OverwriteInUse bool
 	// First has one pattern for each early pass. It cannot be used with Options.Delete.
@@ -66,7 +67,7 @@ type Config struct {
 	Tell func(Event)
 	// Ask is called if the default Overwrite would keep files. Found is the result of a dry run. If it returns
 	// true, they are replaced.
-	Ask func(ctx context.Context, target string, found snapshot.Summary) bool
+	Ask func(ctx context.Context, target string, found restorer.Summary) bool
 	// Watch is called as a pass begins to write, and stop when it has ended.
 	Watch func(context.Context, Pass) (stop func())
 }
@@ -76,7 +77,7 @@ type Pass struct {
 	Data     snapshot.Source
 	Snapshot catalog.Snapshot
 	Path     string // in the snapshot; "/" is all of it
-	Options  snapshot.RestoreOptions
+	Options  restorer.Options
 }
 
 // Run is one restore into one target. It is used by one goroutine.
@@ -133,12 +134,12 @@ func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, la
 	if err != nil {
 		return err
 	}
-	r.out.Emptied, r.out.Stale = latest && snap.Info.EmptiedIn(path, o), snap.Doubt != nil
+	r.out.Emptied, r.out.Stale = latest && restorer.EmptiedIn(snap.Info, path, o), snap.Doubt != nil
 	early := o
 	if len(r.cfg.First) > 0 {
-		early.Early = snapshot.NewEarly()
+		early.Early = restorer.NewEarly()
 	}
-	if err := r.early(ctx, early, func(o snapshot.RestoreOptions) error { return r.earlyIn(ctx, snap, path, o) }); err != nil {
+	if err := r.early(ctx, early, func(o restorer.Options) error { return r.earlyIn(ctx, snap, path, o) }); err != nil {
 		return err
 	}
 	if !o.DryRun { // its early passes have put nothing in place
@@ -165,7 +166,7 @@ func (r *Run) spell(ctx context.Context, snap catalog.Snapshot, path string) (st
 }
 
 // full is the pass over a snapshot that restores everything that is wanted, and reports it.
-func (r *Run) full(ctx context.Context, snap catalog.Snapshot, path string, o snapshot.RestoreOptions) error {
+func (r *Run) full(ctx context.Context, snap catalog.Snapshot, path string, o restorer.Options) error {
 	start := time.Now().Add(-r.inUse.took)
 	defer func() { r.inUse.took = 0 }()
 	if err := checkDelete(snap, o); err != nil {
@@ -206,17 +207,17 @@ func (r *Run) note(snap catalog.Snapshot, target string, e snapshot.Event) {
 
 // keepsUnasked reports whether a file that stays is a surprise, because no flag or answer has decided about it.
 func (r *Run) keepsUnasked(snap catalog.Snapshot) bool {
-	return r.consentFor(snap, r.cfg.Options).overwrite == snapshot.IfOutdated
+	return r.consentFor(snap, r.cfg.Options).overwrite == restorer.IfOutdated
 }
 
 // pass opens the snapshot, and writes it.
-func (r *Run) pass(ctx context.Context, p Pass, count *object.Counters) (snapshot.Summary, error) {
+func (r *Run) pass(ctx context.Context, p Pass, count *object.Counters) (restorer.Summary, error) {
 	if err := cmp.Or(r.findInUse(ctx, p), r.refusalBeforeWriting()); err != nil { // if the first look has failed
-		return snapshot.Summary{}, err
+		return restorer.Summary{}, err
 	}
 	data, err := r.src.Read(ctx, p.Snapshot, count)
 	if err != nil {
-		return snapshot.Summary{}, err
+		return restorer.Summary{}, err
 	}
 	defer data.Close()
 	p.Data, p.Options.Reuse = data, r.src.Keys
@@ -225,7 +226,7 @@ func (r *Run) pass(ctx context.Context, p Pass, count *object.Counters) (snapsho
 
 // Write makes one pass under all guards. It emits no event and leaves the Outcome as it is: a drill,
 // which judges the files itself, calls it directly. It reuses no chunks of older files unless the pass says so.
-func (r *Run) Write(ctx context.Context, p Pass) (sum snapshot.Summary, err error) {
+func (r *Run) Write(ctx context.Context, p Pass) (sum restorer.Summary, err error) {
 	if p.Options, err = r.guard(ctx, p); err != nil {
 		return sum, err
 	}
@@ -242,8 +243,8 @@ func (r *Run) Write(ctx context.Context, p Pass) (sum snapshot.Summary, err erro
 	return p.run(ctx)
 }
 
-func (p Pass) run(ctx context.Context) (snapshot.Summary, error) {
-	return (&snapshot.Restorer{Source: p.Data, Options: p.Options}).Restore(ctx, p.Snapshot.Info.Root, p.Path)
+func (p Pass) run(ctx context.Context) (restorer.Summary, error) {
+	return (&restorer.Restorer{Source: p.Data, Options: p.Options}).Restore(ctx, p.Snapshot.Info.Root, p.Path)
 }
 
 // EmptyFolder reports whether there is nothing that could be replaced.

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filetarget"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/deletion/requests"
 )
@@ -93,7 +94,7 @@ func (r *Run) NoteTrashed(ctx context.Context, t Trash) {
 
 // CheckBeforeUndo returns why a restore of a path of a deleted snapshot would fail, as far as that needs
 // none of its data. An undo outlasts a failed restore, so this comes first.
-func CheckBeforeUndo(snap catalog.Snapshot, path string, o snapshot.RestoreOptions) error {
+func CheckBeforeUndo(snap catalog.Snapshot, path string, o restorer.Options) error {
 	switch {
 	case !snap.Open:
 		return fmt.Errorf("snapshot %.8s cannot be opened on this machine: %w", snap.ID(), snap.Closed)
@@ -107,5 +108,5 @@ func CheckBeforeUndo(snap catalog.Snapshot, path string, o snapshot.RestoreOptio
 	if mayBeOneFile && filetarget.IsFile(o.Target) {
 		return nil
 	}
-	return snapshot.CheckTarget(o.Target)
+	return restorer.CheckTarget(o.Target)
 }

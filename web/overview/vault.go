@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/placement/holdings"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
@@ -194,7 +195,7 @@ func (r Restoring) run(ctx context.Context, src restore.Source, snap catalog.Sna
 		return restore.Failed, fmt.Errorf("make a new folder: %w", err)
 	}
 	run := restore.New(src, restore.Config{
-		Options: snapshot.RestoreOptions{Target: r.Target, NoLink: true, Sync: true, Counters: r.Counters},
+		Options: restorer.Options{Target: r.Target, NoLink: true, Sync: true, Counters: r.Counters},
 		Tell: func(e restore.Event) {
 			if item, ok := e.(restore.Item); ok && item.Action == snapshot.Failed {
 				r.Failed(item.Path, item.Err)

@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/system/inuse"
 	"holdfast/internal/system/subpath"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/jobs"
 )
 
@@ -22,8 +22,8 @@ type Dumps struct {
 	Now      func() time.Time
 }
 
-// Accepts is a snapshot.ArchiveOptions.AcceptTorn. It needs no process, so it also judges a server in a container.
-func (d *Dumps) Accepts(db snapshot.TornDatabase) bool {
+// Accepts is an archiver.Options.AcceptTorn. It needs no process, so it also judges a server in a container.
+func (d *Dumps) Accepts(db archiver.TornDatabase) bool {
 	if d.isDeclined(db.OnDisk) {
 		return true
 	}
@@ -35,7 +35,7 @@ func (d *Dumps) Accepts(db snapshot.TornDatabase) bool {
 }
 
 // serverIn adds the address of a server, if its process can be seen.
-func serverIn(db snapshot.TornDatabase) Server {
+func serverIn(db archiver.TornDatabase) Server {
 	for _, p := range products() {
 		if p.name != db.Product || p.in == nil {
 			continue

@@ -13,7 +13,7 @@ const maxMarkers = 1000
 // Markers are the paths of files that a running database server has in its data folder.
 type Markers []string
 
-// Watch returns a snapshot.ArchiveOptions.Seen that collects markers.
+// Watch returns an archiver.Options.Seen that collects markers.
 func (m *Markers) Watch() func(folder, name string) {
 	all := products()
 	return func(folder, name string) {

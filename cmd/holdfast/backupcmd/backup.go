@@ -17,7 +17,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/ignorefile"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
@@ -115,7 +115,7 @@ func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.
 	if err := ignorefile.CheckName(f.IgnoreFile); err != nil && f.IgnoreFile != "" {
 		return b, nothing, exit.Usagef("--ignore-file: %w; for one file with all patterns, use --exclude-file", err)
 	}
-	b.Archive = snapshot.ArchiveOptions{
+	b.Archive = archiver.Options{
 		IgnoreFile: f.IgnoreFile, Listed: listed,
 		Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
 	}

@@ -13,7 +13,7 @@ import (
 	"holdfast/internal/system/inuse"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/visible"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 )
@@ -42,7 +42,7 @@ func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
 }
 
 // cureOf says how the next backup gets a sound copy of a database.
-func cureOf(db snapshot.TornDatabase, req backup.Request, undumped []jobs.Server) string {
+func cureOf(db archiver.TornDatabase, req backup.Request, undumped []jobs.Server) string {
 	switch {
 	case db.Product == inuse.SQLite && req.PlainSQLite:
 		return "turn the setting sqlite on"

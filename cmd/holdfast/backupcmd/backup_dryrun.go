@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/local"
@@ -112,7 +112,7 @@ func compareDryRun(ctx context.Context, a *cli.App, s *vault.Session, b *backupr
 			a.Warn("changes are not counted: the previous snapshot cannot be read: %v", err)
 		}
 	}
-	var previous *snapshot.Previous
+	var previous *archiver.Previous
 	var closeTree func()
 	if err == nil {
 		st, failed := s.Replica.Sync(ctx)

@@ -9,11 +9,11 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/visible"
-	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 )
 
 // tellNotes says what a backup has left out, and which rules have left out nothing.
-func tellNotes(a *cli.App, n snapshot.Notes) {
+func tellNotes(a *cli.App, n archiver.Notes) {
 	if len(n.Mounts) > 0 {
 		all := len(n.Mounts) + n.More
 		a.Say("--one-file-system has left out %s: %s", prose.Plural(all, "mount"), first(snaps.PathTexts(n.Mounts), all))

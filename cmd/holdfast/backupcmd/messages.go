@@ -5,6 +5,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 )
 
@@ -34,7 +35,7 @@ type totals struct {
 	KeysBase64          []string `json:"keys_left_out_b64,omitempty"`
 }
 
-func totalsOf(s snapshot.Stats, n snapshot.Notes, changes *snapshot.Changes) totals {
+func totalsOf(s snapshot.Stats, n archiver.Notes, changes *snapshot.Changes) totals {
 	t := totals{Files: s.Files, Bytes: s.Bytes, Changes: snaps.ChangesOf(changes), Unmatched: n.Unmatched, Ignored: n.Ignored}
 	t.Mounts, t.MountsBase64 = cli.PathsOf(n.Mounts)
 	t.SystemMounts, t.SystemMountsBase64 = cli.PathsOf(n.Kernel)

@@ -20,6 +20,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/object"
 )
@@ -86,7 +87,7 @@ func putAll(ctx context.Context, a *cli.App, args []string) error {
 			name = fmt.Sprintf("%d-%s", i, filepath.Base(arg))
 		}
 		taken[name] = true
-		b.Objects = append(b.Objects, snapshot.NamedStream{Name: name, Open: func() (io.ReadCloser, error) {
+		b.Objects = append(b.Objects, archiver.NamedStream{Name: name, Open: func() (io.ReadCloser, error) {
 			r, _, err := openObject(a, arg)
 			return r, err
 		}})
@@ -110,7 +111,7 @@ func put(ctx context.Context, a *cli.App, b backuprun.Backup, args []string) err
 		{Name: "read", Done: files.Bytes.Load, Total: func() int64 { return 0 }},
 		{Name: "place", Done: count.Placed.Load, Total: count.Coded.Load},
 	}, nil)
-	b.Program, b.Count, b.Archive = "holdfast "+cli.Version(), count, snapshot.ArchiveOptions{Counters: files}
+	b.Program, b.Count, b.Archive = "holdfast "+cli.Version(), count, archiver.Options{Counters: files}
 	bars.Over(s)
 	kept := WatchCheckpoints(a, &b, bars)
 	result, err := backuprun.Run(ctx, s, b)

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
 )
 
@@ -36,7 +37,7 @@ func startScan(ctx context.Context, a *cli.App, b *backuprun.Backup) *scan {
 		}
 		begun()
 	}
-	archiver, paths := &snapshot.Archiver{Options: b.Archive}, b.Paths
+	archiver, paths := &archiver.Archiver{Options: b.Archive}, b.Paths
 	archiver.Options.Counters, archiver.Options.Progress = nil, nil
 	ctx, cancel := context.WithCancel(ctx)
 	var walking sync.WaitGroup

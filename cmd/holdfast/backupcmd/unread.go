@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/stall"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 )
 
 var (
@@ -95,7 +96,7 @@ func tellChanged(a *cli.App, s snapshot.Stats, changed []snapshot.Failure) {
 }
 
 // tellTorn warns of the repositories, embedded databases and maildirs that never rested. That is no failure.
-func tellTorn(a *cli.App, n snapshot.Notes) {
+func tellTorn(a *cli.App, n archiver.Notes) {
 	if len(n.Torn) > 0 {
 		a.Warn("%s kept changing during the backup, and may be inconsistent; to save one moment, give --read-from a file system snapshot",
 			first(snaps.PathTexts(n.Torn), len(n.Torn)+n.TornMore))
@@ -103,7 +104,7 @@ func tellTorn(a *cli.App, n snapshot.Notes) {
 }
 
 // tellVanished names what was removed during a backup. That is no failure.
-func tellVanished(a *cli.App, s snapshot.Stats, n snapshot.Notes) {
+func tellVanished(a *cli.App, s snapshot.Stats, n archiver.Notes) {
 	if s.Vanished > 0 {
 		names := snaps.PathTexts(n.Vanished)
 		a.Say("%s removed during the backup, before being read%s", prose.Plural(int(s.Vanished), "item"), prose.Mark(len(names) > 0, ": "+first(names, int(s.Vanished))))

@@ -78,7 +78,7 @@ func readListFile(a *cli.App, name string, limits ListLimits) (p []byte, from fs
 	return p, from, err
 }
 
-// Excludes compiles the patterns of flags and files, for Exclude and AsTyped of snapshot.ArchiveOptions.
+// Excludes compiles the patterns of flags and files, for Exclude and AsTyped of archiver.Options.
 func Excludes(a *cli.App, f BackupFlags) (applied, asTyped *snapshot.Matcher, err error) {
 	exact := slices.Clone(f.Exclude)
 	inFile := map[string][]string{}

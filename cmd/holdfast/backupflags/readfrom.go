@@ -9,7 +9,7 @@ import (
 	"holdfast/snapshot"
 )
 
-// ReadFrom turns the values of --read-from into snapshot.ArchiveOptions.ReadFrom for a backup of some paths.
+// ReadFrom turns the values of --read-from into archiver.Options.ReadFrom for a backup of some paths.
 // It does not look for the snapshots, which a hook may still have to make.
 func ReadFrom(values, paths []string) (map[string]string, error) {
 	if len(values) == 0 {

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/typed"
 	"holdfast/snapshot"
+	"holdfast/snapshot/archiver"
 )
 
 // ResticFlags are the flags of `backup` that have restic's names.
@@ -47,7 +48,7 @@ func (f *BackupFlags) ReadStream() error {
 	return nil
 }
 
-func (f *ResticFlags) Apply(o *snapshot.ArchiveOptions) error {
+func (f *ResticFlags) Apply(o *archiver.Options) error {
 	if o.Workers = int(f.readers); f.largerThan == "" {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -89,7 +90,7 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 		if f.target == "" && cli.Terminal(a.Out) {
 			return errTerminal()
 		}
-		restorecmd.TellUnread(a, v.Snapshot, at, snapshot.RestoreOptions{})
+		restorecmd.TellUnread(a, v.Snapshot, at, restorer.Options{})
 		pack := snapshot.TarAs
 		if f.archive == "zip" {
 			pack = snapshot.Zip

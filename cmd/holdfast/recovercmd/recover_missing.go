@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
 	"holdfast/vault/object"
@@ -133,7 +134,7 @@ type recoverable struct {
 
 // leftOut returns an error if a recovery would lack files, although the disks have every part of what it takes.
 func (r recoverable) leftOut(part string) error {
-	isEmptied := func(s catalog.Snapshot) bool { return s.Info.EmptiedIn(r.sub, snapshot.RestoreOptions{}) }
+	isEmptied := func(s catalog.Snapshot) bool { return restorer.EmptiedIn(s.Info, r.sub, restorer.Options{}) }
 	switch {
 	case r.skipped > 0:
 		return exit.WithHint(fmt.Errorf("no %s is missing, but a recovery leaves out %s", part, prose.Plural(r.skipped, "snapshot")),

@@ -23,6 +23,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/object"
 )
 
@@ -168,13 +169,13 @@ func isLost(err error) bool {
 }
 
 // restoreRoot gives a CAR its name only when it is complete. That name holds the CID, so another content is a damaged copy.
-func restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, o snapshot.RestoreOptions) (state, name string, err error) {
+func restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, o restorer.Options) (state, name string, err error) {
 	name = ipfs.FileName(r)
 	file := filepath.Join(o.Target, name)
 	if info, err := os.Lstat(file); err == nil {
 		if info.Mode().IsRegular() && hasRoot(file, r) {
 			return rootPresent, name, nil
-		} else if o.Overwrite == snapshot.Never {
+		} else if o.Overwrite == restorer.Never {
 			return "", "", fmt.Errorf("%s is not its complete CAR, and --overwrite never keeps that file", cli.FileName(file))
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/recovery/settings"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica/poll"
@@ -26,7 +27,7 @@ import (
 // RestoreFlags are how a restore was typed.
 type RestoreFlags struct {
 	filter           catalog.Filter
-	Options          snapshot.RestoreOptions
+	Options          restorer.Options
 	include, exclude []string
 	overwrite        *string  // nil unless it was typed
 	Named            []string // by --use-snapshot
@@ -177,7 +178,7 @@ func (f *RestoreFlags) Read(arg string) error {
 	}
 	var err error
 	if f.HasOverwrite() {
-		if o.Overwrite, err = snapshot.ParseOverwrite(*f.overwrite); err != nil {
+		if o.Overwrite, err = restorer.ParseOverwrite(*f.overwrite); err != nil {
 			return exit.UsageError(err)
 		}
 		o.KeepOlder = false

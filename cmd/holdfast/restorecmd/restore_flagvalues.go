@@ -3,7 +3,7 @@ package restorecmd
 import (
 	"strconv"
 
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 )
 
 // overwriteFlag is the value of --overwrite, which is nil until it is typed.
@@ -24,7 +24,7 @@ func (f overwriteFlag) Set(word string) error {
 }
 
 // verifyFlag is the value of --verify, whose absence is neither true nor false.
-type verifyFlag struct{ options *snapshot.RestoreOptions }
+type verifyFlag struct{ options *restorer.Options }
 
 func (f verifyFlag) Type() string { return "bool" }
 

@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/errkind"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/testnet/stories/shoptest"
 	"holdfast/vault"
 )
@@ -42,7 +42,7 @@ func TestAnOpenDatabaseStopsEverySourceBeforeAnyIsWritten(t *testing.T) {
 		t.Error("the other source was written")
 	}
 	session, snap := openLatest(s)
-	r := vault.Restore{Path: s.Path("srv", "b"), Target: srv + "/b", Overwrite: snapshot.Always}
+	r := vault.Restore{Path: s.Path("srv", "b"), Target: srv + "/b", Overwrite: restorer.Always}
 	if _, err := session.Restore(t.Context(), snap, r); errkind.Of(err) != errkind.Busy || !errors.Is(err, vault.ErrDatabaseInUse) {
 		t.Errorf("the library: %v", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/restore"
 )
 
@@ -77,7 +78,7 @@ func (r *Restoring) errKept(out restore.Outcome) error {
 }
 
 // tellClosed says that permissions have stayed tighter than the snapshot's. That is no failure, but even a quiet restore says it.
-func (r *Restoring) tellClosed(sum snapshot.Summary) {
+func (r *Restoring) tellClosed(sum restorer.Summary) {
 	if sum.Closed > 0 {
 		r.Warn("the snapshot has wider permissions, which were not restored: %s, such as %s; --overwrite if-changed restores them too",
 			prose.Plural(int(sum.Closed), "item"), cli.FileName(sum.ClosedPath))

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/testnet/stories/shoptest"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -74,17 +75,17 @@ func TestLibraryDeletesWhatTheCommandDeletes(t *testing.T) {
 	s.Must(err)
 	defer view.Close()
 	direct := func(src snapshot.Source, sub, target string) error {
-		r := snapshot.Restorer{Source: src, Options: snapshot.RestoreOptions{Target: target, Delete: true}}
+		r := restorer.Restorer{Source: src, Options: restorer.Options{Target: target, Delete: true}}
 		_, err := r.Restore(t.Context(), snap.Info.Root, sub)
 		return err
 	}
 	check("a Restorer", func(target string) error { return direct(view, "/", target) })
-	if err := direct(view.Stored, "/", t.TempDir()); !errors.Is(err, snapshot.ErrDeleteUnsafe) {
+	if err := direct(view.Stored, "/", t.TempDir()); !errors.Is(err, restorer.ErrDeleteUnsafe) {
 		t.Errorf("chunks without their snapshot: %v", err)
 	}
 
 	keys, shop := session.Replica.Home.VaultDir("shop"), snapshot.PathIn(s.Path("srv", "shop"))
-	if err := direct(view, shop, keys); !errors.Is(err, snapshot.ErrDeleteUnsafe) {
+	if err := direct(view, shop, keys); !errors.Is(err, restorer.ErrDeleteUnsafe) {
 		t.Errorf("into the folder of the keys: %v", err)
 	}
 	s.Must(direct(view, shop, session.Replica.Home.Dir))

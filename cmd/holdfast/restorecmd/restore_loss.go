@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/typed"
-	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/restore"
 )
@@ -91,7 +91,7 @@ func (r *Restoring) apartFromLoss(c commandLine) commandLine {
 			folder = filepath.Join(folder, "restored")
 		}
 		return c.withTarget(o.Target, unusedFolder(folder+"-before-loss"))
-	case r.wasEmpty && o.Overwrite == snapshot.IfOutdated: // it has nothing else
+	case r.wasEmpty && o.Overwrite == restorer.IfOutdated: // it has nothing else
 		return c.with("--overwrite", "if-changed")
 	}
 	return c

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 )
 
 // summaryMessage is printed by restore and recover after each snapshot or bucket.
@@ -93,7 +94,7 @@ type gap struct {
 
 // damageOf returns nil if err names no byte ranges.
 func damageOf(err error) *damage {
-	var found *snapshot.Damage
+	var found *restorer.Damage
 	if !errors.As(err, &found) {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/restore"
 )
 
@@ -25,7 +26,7 @@ func (r *Restoring) printItem(e snapshot.Event) {
 }
 
 // PrintFailures lists what was not restored, and then what is not as it was.
-func PrintFailures(a *cli.App, sum snapshot.Summary) {
+func PrintFailures(a *cli.App, sum restorer.Summary) {
 	for _, f := range sum.Failures {
 		if a.JSON {
 			path := cli.PathOf(f.Path)
@@ -85,7 +86,7 @@ const maxGaps = 3
 
 // gapsText names the first byte ranges that a file lacks; it is empty if err has none.
 func gapsText(err error) string {
-	var damage *snapshot.Damage
+	var damage *restorer.Damage
 	if !errors.As(err, &damage) {
 		return ""
 	}
@@ -153,7 +154,7 @@ func (r *Restoring) tellNewer(e restore.Ended) {
 	files := fmt.Sprintf("%s, such as %s", prose.Plural(int(e.Summary.Newer), "file"), e.Summary.NewerPath)
 	switch {
 	case e.Summary.Newer == 0, r.asked:
-	case e.Overwrite == snapshot.IfOutdated: // tellKept names them
+	case e.Overwrite == restorer.IfOutdated: // tellKept names them
 	case !replacesNewer(e.Overwrite):
 		r.Say("newer here than in the snapshot, and kept: %s", files)
 	case e.Options.DryRun:
@@ -163,8 +164,8 @@ func (r *Restoring) tellNewer(e restore.Ended) {
 	}
 }
 
-func replacesNewer(o snapshot.Overwrite) bool { return o == snapshot.IfChanged || o == snapshot.Always }
+func replacesNewer(o restorer.Overwrite) bool { return o == restorer.IfChanged || o == restorer.Always }
 
 func stopsDelete(f snapshot.Failure) bool {
-	return !errors.Is(f.Err, snapshot.ErrEmptySource) && !errors.Is(f.Err, snapshot.ErrHoldsBackups)
+	return !errors.Is(f.Err, snapshot.ErrEmptySource) && !errors.Is(f.Err, restorer.ErrHoldsBackups)
 }

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/restore"
 )
@@ -18,7 +19,7 @@ type acrossHosts struct {
 	filesDone, bytesDone int64 // of those before
 }
 
-func (h *acrossHosts) expect(all []catalog.Snapshot, o snapshot.RestoreOptions) {
+func (h *acrossHosts) expect(all []catalog.Snapshot, o restorer.Options) {
 	if !o.Include.Empty() || !o.Exclude.Empty() {
 		return
 	}
@@ -73,7 +74,7 @@ func (r *Restoring) showProgress(ctx context.Context, p restore.Pass) (stop func
 // extent finds out how many files and bytes a restore will pass, so that its progress has an
 // end: the snapshot says it of all that is in it, and a part is looked through beside the
 // restore. Both are 0 until they are known; stop ends the look and waits for it.
-func extent(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) (files, bytes func() int64, stop func()) {
+func extent(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, sub string, o restorer.Options) (files, bytes func() int64, stop func()) {
 	var f, b atomic.Int64
 	if sub == "/" && o.Include.Empty() && o.Exclude.Empty() && o.First == nil {
 		f.Store(snap.Info.Stats.Files)
@@ -84,7 +85,7 @@ func extent(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, sub s
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if n, size, err := snapshot.Measure(ctx, v, snap.Info.Root, sub, o); err == nil {
+		if n, size, err := restorer.Measure(ctx, v, snap.Info.Root, sub, o); err == nil {
 			f.Store(n)
 			b.Store(size)
 		}

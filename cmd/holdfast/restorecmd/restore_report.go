@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filetarget"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/object"
 	"holdfast/vault/restore"
 )
@@ -164,7 +165,7 @@ func (r *report) ended(e restore.Ended) {
 	for _, x := range e.Summary.Renames {
 		r.write(reportRenamedMessage{cli.PathOf(x.Path), x.Name, id, target})
 	}
-	for _, u := range e.Snapshot.Info.UnreadWanted(e.Path, e.Options) {
+	for _, u := range restorer.UnreadWanted(e.Snapshot.Info, e.Path, e.Options) {
 		r.write(reportUnreadMessage{cli.PathOf(string(u.Path)), u.Error, id, target})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/object"
 	"holdfast/vault/restore"
 )
@@ -15,7 +16,7 @@ import (
 func TestListOfMissingDataTakesNoFilesPath(t *testing.T) {
 	for name, wantFolder := range map[string]bool{"orders.csv": false, "back": true} {
 		target := filepath.Join(t.TempDir(), name)
-		r := newReport(nil, RestoreFlags{Options: snapshot.RestoreOptions{Target: target}})
+		r := newReport(nil, RestoreFlags{Options: restorer.Options{Target: target}})
 		lost := snapshot.Event{Path: "/shop/orders.csv", Type: snapshot.File, Action: snapshot.Failed, Err: object.ErrLost}
 		r.item(stateLost, restore.Item{Target: target, Event: lost})
 		if err := r.file.Close(); err != nil {

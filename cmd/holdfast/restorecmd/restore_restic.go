@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 )
 
 // morePatterns are restic's further forms of --include or --exclude.
@@ -46,7 +47,7 @@ func (f *RestoreFlags) readRestic(a *cli.App) error {
 		f.isFolder = true
 		f.Options.NumericIDs = !f.byName
 		if !f.HasOverwrite() {
-			f.Options.Overwrite, f.Options.KeepClosed = snapshot.Always, true
+			f.Options.Overwrite, f.Options.KeepClosed = restorer.Always, true
 		}
 	}
 	return f.moreExclude.load(a, "exclude", &f.exclude)

@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/system/mounts"
 )
 
-// neededRoom is what a dry run would take up over all its snapshots, by folder; see snapshot.Summary.Room.
+// neededRoom is what a dry run would take up over all its snapshots, by folder; see restorer.Summary.Room.
 type neededRoom map[string]int64
 
 func (n neededRoom) add(more map[string]int64) {

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/recovery/settings"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica/poll"
 	"holdfast/vault/restore"
@@ -126,18 +127,18 @@ func explainRefusal(err error, snap catalog.Snapshot) error {
 		if errors.Is(err, snapshot.ErrRelative) {
 			hint = "restore into an empty folder, without --delete"
 		}
-		if errors.Is(err, snapshot.ErrExclusionsUnknown) {
+		if errors.Is(err, restorer.ErrExclusionsUnknown) {
 			hint = "repeat all of that backup's exclusions with --exclude or --exclude-file, or add --nothing-excluded if it had none; --dry-run then lists what would be deleted"
 		}
 		return exit.WithHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), refused.Why), exit.Usage, hint)
-	case errors.Is(err, snapshot.ErrDeleteUnsafe):
+	case errors.Is(err, restorer.ErrDeleteUnsafe):
 		return exit.WithHint(err, exit.Usage, "restore without --delete, or into another folder")
 	}
 	return snaps.NotInside(err, snap)
 }
 
 // askChanged asks whether files that may have changed since the snapshot are to be replaced.
-func (r *Restoring) askChanged(ctx context.Context, target string, found snapshot.Summary) bool {
+func (r *Restoring) askChanged(ctx context.Context, target string, found restorer.Summary) bool {
 	cli.Writef(r.Err, "changed in %s since the snapshot: %s, such as %s. Replace them? [y/N] ", cli.FileName(target), prose.Plural(int(found.Kept), "file"), cli.FileName(found.KeptPaths[0]))
 	r.asked = true
 	line, _ := r.ReadKeys(ctx, 0) // no answer is no

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/root"
 	"holdfast/internal/dev/effort"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/testnet/stories/shoptest"
 )
 
@@ -121,7 +122,7 @@ func TestConflictsBetweenSourcesAreNamed(t *testing.T) {
 	}
 	s.Run(0, "backup", "--allow-empty", s.Path("srv"))
 	_, errs := s.Run(0, "restore", "latest", "--all-hosts", "--target", s.Path("out"), "--first", "db")
-	s.Has(errs, snapshot.ErrLinkNow.Error(), snapshot.ErrEmptyNow.Error(), "may not be ready")
+	s.Has(errs, restorer.ErrLinkNow.Error(), restorer.ErrEmptyNow.Error(), "may not be ready")
 }
 
 func TestFullerJobIsNamed(t *testing.T) {

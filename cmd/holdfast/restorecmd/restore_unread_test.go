@@ -10,6 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/restore"
 )
@@ -18,7 +19,7 @@ func TestUnnamedUnreadIsTold(t *testing.T) {
 	for _, unread := range []int64{1, 2} {
 		a, _, errs := clitest.New()
 		info := snapshot.Snapshot{Stats: snapshot.Stats{Unread: unread}, Unread: []snapshot.Unread{{Path: []byte("/srv/a")}}}
-		TellUnread(a, catalog.Snapshot{Info: info}, "/srv/z", snapshot.RestoreOptions{})
+		TellUnread(a, catalog.Snapshot{Info: info}, "/srv/z", restorer.Options{})
 		if told := strings.Contains(errs.String(), "may lack"); told != (unread > 1) {
 			t.Errorf("%d unread: %q", unread, errs)
 		}
@@ -41,7 +42,7 @@ func TestPartialIsTold(t *testing.T) {
 	for _, partial := range []bool{true, false} {
 		a, _, errs := clitest.New()
 		a.Quiet = true
-		TellUnread(a, catalog.Snapshot{Info: snapshot.Snapshot{Partial: partial}}, "/", snapshot.RestoreOptions{})
+		TellUnread(a, catalog.Snapshot{Info: snapshot.Snapshot{Partial: partial}}, "/", restorer.Options{})
 		if told := strings.Contains(errs.String(), "is partial"); told != partial {
 			t.Errorf("partial %v: %q", partial, errs)
 		}

@@ -23,6 +23,7 @@ import (
 	"holdfast/bucket/table/tabletest"
 	_ "holdfast/internal/dev/seeded"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 )
 
 func must(t rapid.TB, err error) {
@@ -86,7 +87,7 @@ func TestKeysStayInsideTheTarget(t *testing.T) {
 	must(t, err)
 	defer tree.Close()
 	dir := t.TempDir()
-	r := snapshot.Restorer{Source: tree, Options: snapshot.RestoreOptions{Target: filepath.Join(dir, "target")}}
+	r := restorer.Restorer{Source: tree, Options: restorer.Options{Target: filepath.Join(dir, "target")}}
 	_, err = r.Restore(t.Context(), tree.Root, "/")
 	must(t, err)
 	got := map[string]string{}

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package archiver
+
+import "os"
+
+func writeBack(*os.File, bool) error { return nil }

@@ -1,0 +1,10 @@
+package snapshot
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/dev/leaktest"
+)
+
+func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
