@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -28,14 +27,21 @@ func jobOf(t *testing.T, text string) Job {
 	return c.Jobs[0]
 }
 
-func TestCommandLines(t *testing.T) {
+func TestValuesInForce(t *testing.T) {
 	j := jobOf(t, "\ufeffvault = 'a'\r\nlimit_upload = '1MB'\r\n"+shop+"vault = 'b'\nkeep = {within-daily = '7d', group-by = ['host', 'tags']}")
-	for want, got := range map[string][]string{
-		"backup --tag=job:shop --vault=b --retry-lock=2h --limit-upload=1MB -- -odd":                                           j.Backup(),
-		"forget --tag=job:shop --vault=b --retry-lock=2h --device=KEY --host=till --keep-within-daily=7d --group-by=host,tags": j.Forget("KEY", "till"),
+	for key, want := range map[string]string{
+		"vault": "b", "retry-lock": "2h", "limit-upload": "1MB", "paths": "-odd", "keep.within-daily": "7d", "keep.group-by": "host,tags",
 	} {
-		if strings.Join(got, " ") != want {
-			t.Errorf("got %v, want %s", got, want)
+		if got := j.Value(key); got != want {
+			t.Errorf("%s: got %s, want %s", key, got, want)
+		}
+	}
+}
+
+func TestWhichKeysAreKeepRules(t *testing.T) {
+	for text, want := range map[string]bool{"": false, "keep.tag = []": false, "keep.last = 1": true, "keep.hold = false": true, "keep.group-by = []": true} {
+		if got := jobOf(t, shop+text).Keeps(); got != want {
+			t.Errorf("%q: got %v", text, got)
 		}
 	}
 }
@@ -127,9 +133,8 @@ func FuzzConfig(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, _ := parse("f", data)
 		for _, j := range c.Jobs {
-			tags := slices.DeleteFunc(j.Forget("d", "h"), func(arg string) bool { return !strings.HasPrefix(arg, "--tag") })
-			if !slices.Equal(tags, []string{"--tag=job:" + j.Name}) {
-				t.Error(tags)
+			if j.Tag() != "job:"+j.Name || strings.Contains(j.Tag(), ",") {
+				t.Error(j.Tag())
 			}
 			again, _ := ParseSchedule(j.Schedule.String())
 			if next := j.Schedule.Next(hour(0)); next.After(hour(0)) == j.Schedule.IsZero() || !next.Equal(again.Next(hour(0))) {
@@ -143,12 +148,19 @@ func TestPatternsReachBackupAsWritten(t *testing.T) {
 	home, err := os.UserHomeDir()
 	must(t, err)
 	for text, want := range map[string]string{
-		"exclude = ['~/a/*', '!~/a/b', '!~c']": "--exclude=" + home + "/a/* --exclude=!" + home + "/a/b --exclude=!~c",
-		"iexclude = '!~/a'":                    "--iexclude=!" + home + "/a",
-		"exclude_file = 'f'\nexclude = '!a'":   "--exclude-file=f --exclude=!a",
-		"exclude = '!a'\nexclude_file = 'f'":   "--exclude=!a --exclude-file=f",
+		"exclude = ['~/a/*', '!~/a/b', '!~c']": "exclude=" + home + "/a/* exclude=!" + home + "/a/b exclude=!~c",
+		"iexclude = '!~/a'":                    "iexclude=!" + home + "/a",
+		"exclude_file = 'f'\nexclude = '!a'":   "exclude-file=f exclude=!a",
+		"exclude = '!a'\nexclude_file = 'f'":   "exclude=!a exclude-file=f",
 	} {
-		if got := strings.Join(jobOf(t, shop+text).Backup(), " "); !strings.Contains(got, want) {
+		j := jobOf(t, shop+text)
+		var patterns []string
+		for _, key := range j.InFileOrder("exclude", "exclude-file", "iexclude") {
+			for _, value := range j.Values(key) {
+				patterns = append(patterns, key+"="+value)
+			}
+		}
+		if got := strings.Join(patterns, " "); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

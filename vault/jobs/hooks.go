@@ -38,14 +38,14 @@ func (b Book) Perform(ctx context.Context, j Job, w Work) error {
 	}
 	outer := ctx
 	h := hooks{before: func(ctx context.Context, text string, env []string) error {
-		return shell.Hook{Text: text, Env: env}.Run(ctx)
+		return j.hook(text, env).Run(ctx)
 	}}
 	if j.Value("after") != "" {
 		var undo *shell.Undo
-		ctx, undo = shell.Owe(ctx, shell.Hook{Text: j.Value("after"), Env: j.afterEnv(Failed)})
+		ctx, undo = shell.Owe(ctx, j.hook(j.Value("after"), j.afterEnv(Failed)))
 		_ = linkguard.WriteFile(b.afterDue(j.Name), nil, 0o600) // it matters only if this process and the standby are killed
 		h.before = func(ctx context.Context, text string, env []string) error {
-			return undo.Do(ctx, shell.Hook{Text: text, Env: env})
+			return undo.Do(ctx, j.hook(text, env))
 		}
 		h.after = func(ctx context.Context, _ string, env []string) error {
 			defer linkguard.Remove(b.afterDue(j.Name))
@@ -57,6 +57,10 @@ func (b Book) Perform(ctx context.Context, j Job, w Work) error {
 		return errors.Join(ErrSignal, err)
 	}
 	return err
+}
+
+func (j Job) hook(text string, env []string) shell.Hook {
+	return shell.Hook{Text: text, Env: env, Dir: j.Dir()}
 }
 
 func (b Book) afterDue(job string) string { return filepath.Join(b.dir, job, afterDueFile) }
@@ -82,7 +86,7 @@ func (b Book) Finish(ctx context.Context, job string, load func() (Job, error)) 
 	if err != nil {
 		return true, err
 	}
-	ctx, undo := shell.Owe(ctx, shell.Hook{Text: j.Value("after"), Env: j.afterEnv(Failed)})
+	ctx, undo := shell.Owe(ctx, j.hook(j.Value("after"), j.afterEnv(Failed)))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterLimit)
 	defer cancel()
 	if err := hookError(ctx, "after", undo.Run(ctx, j.afterEnv(Failed))); err != nil {

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -96,7 +95,7 @@ func (j Job) AbsolutePaths(name string) (paths []string) {
 	return paths
 }
 
-// Dir is the folder in which the job runs.
+// Dir is the folder at which the job's relative paths begin, and in which its hooks and its command run.
 func (j Job) Dir() string { return filepath.Dir(j.File) }
 
 // finish checks what backup and forget do not check themselves.
@@ -123,51 +122,28 @@ func (j *Job) finish() (err error) {
 	return nil
 }
 
-func (j Job) flags(flag, name string) (args []string) {
-	for _, v := range j.Values(name) {
-		args = append(args, "--"+flag+"="+v)
-	}
-	return args
+// Has reports whether a key is given or has a default. Its list may be empty.
+func (j Job) Has(name string) bool {
+	_, has := j.settings[name]
+	return has
 }
 
-func (j Job) line(verb string, more []string) []string {
-	return slices.Concat([]string{verb, "--tag=" + tagPrefix + j.Name}, j.flags("vault", "vault"), j.flags("retry-lock", "retry-lock"), more)
+// IsOn reports whether a key is true.
+func (j Job) IsOn(name string) bool { return j.Value(name) == "true" }
+
+// Tag marks the job's snapshots.
+func (j Job) Tag() string { return tagPrefix + j.Name }
+
+// InFileOrder returns those of the keys that the job has, in the order in which they are written.
+func (j Job) InFileOrder(names ...string) []string {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !j.Has(name) })
+	slices.SortStableFunc(names, func(a, b string) int { return j.settings[a].place - j.settings[b].place })
+	return names
 }
 
-// Backup returns the command line of the job's backup, with more flags. The file's order is kept:
-// backup reports a file that the patterns as written would keep, and its own order leaves out.
-func (j Job) Backup(more ...string) []string {
-	args := append(j.line("backup", more), j.flags("tag", "tags")...)
-	written := j.Settings()
-	slices.SortStableFunc(written, func(a, b Setting) int { return a.place - b.place })
-	for _, s := range written {
-		if s.key.backup {
-			args = append(args, j.flags(s.Key(), s.Key())...)
-		}
-	}
-	if j.Value("command") != "" {
-		return slices.Concat(args, []string{"--from-command", "--"}, j.Values("command"))
-	}
-	return slices.Concat(args, []string{"--"}, j.Values("paths"))
-}
-
-// Keeps reports whether the job has keep rules.
-func (j Job) Keeps() bool { return len(j.keepFlags()) > 0 }
-
-// Forget returns the command line of the job's keep rules. Other machines may have a job of the same name.
-//
-// SPEC: Keep rules see only snapshots with that tag from this device and host
-func (j Job) Forget(device, hostname string, more ...string) []string {
-	return slices.Concat(j.line("forget", more), []string{"--device=" + device, "--host=" + cmp.Or(j.Value("host"), hostname)}, j.keepFlags())
-}
-
-func (j Job) keepFlags() (args []string) {
-	for _, s := range j.Settings() {
-		if rule, ok := strings.CutPrefix(s.Key(), "keep."); ok && (rule == "group-by" || rule == "hold") {
-			args = append(args, "--"+rule+"="+j.Value(s.Key()))
-		} else if ok {
-			args = append(args, j.flags("keep-"+rule, s.Key())...)
-		}
-	}
-	return args
+// Keeps reports whether the job has keep rules. A keep.group-by counts even with an empty list, which means no grouping.
+func (j Job) Keeps() bool {
+	return j.Has("keep.group-by") || slices.ContainsFunc(j.Settings(), func(s Setting) bool {
+		return strings.HasPrefix(s.Key(), "keep.") && len(s.values) > 0
+	})
 }

@@ -25,7 +25,6 @@ const (
 type key struct {
 	name   string
 	form   form
-	backup bool   // it is the flag of backup with the same name
 	shared bool   // it may also stand at the top of the file, for all jobs
 	file   bool   // a leading ~/ is the user's folder
 	preset string // the default
@@ -45,49 +44,49 @@ func keys() []key {
 		// The files and folders to back up.
 		{name: "paths", form: list, file: true},
 		// Files that list further paths.
-		{name: "files-from", form: list, backup: true, file: true},
+		{name: "files-from", form: list, file: true},
 		// A snapshot of the file system that is read in place of the path, or a list of `LIVE=SNAPSHOT`;
 		// see docs/guides/backup.md.
-		{name: "read-from", form: list, backup: true, file: true},
+		{name: "read-from", form: list, file: true},
 		// Instead of paths: a program and its arguments, whose output is backed up.
 		{name: "command", form: words},
 		// The file name for the output of `command`.
-		{name: "stdin-name", backup: true},
+		{name: "stdin-name"},
 		// The host name in the snapshots. Default: this machine's.
-		{name: "host", backup: true, shared: true},
+		{name: "host", shared: true},
 		// Tags for the snapshots, besides `job:NAME`.
 		{name: "tags", form: list},
 		// Patterns to leave out; see docs/guides/backup.md.
-		{name: "exclude", form: list, backup: true, file: true},
+		{name: "exclude", form: list, file: true},
 		// Files with such patterns, one per line.
-		{name: "exclude-file", form: list, backup: true, file: true},
+		{name: "exclude-file", form: list, file: true},
 		// Like `exclude`, but case is ignored.
-		{name: "iexclude", form: list, backup: true, file: true},
+		{name: "iexclude", form: list, file: true},
 		// The content of a folder is left out if it has a file of this name.
-		{name: "exclude-if-present", form: list, backup: true},
+		{name: "exclude-if-present", form: list},
 		// The name of files with patterns for their folder, by git's rules; see docs/guides/backup.md#use-ignore-files.
-		{name: "ignore-file", backup: true},
+		{name: "ignore-file"},
 		// Whether the content of folders with a `CACHEDIR.TAG` is left out.
-		{name: "exclude-caches", form: boolean, backup: true},
+		{name: "exclude-caches", form: boolean},
 		// Whether other file systems below the paths are left out.
-		{name: "one-file-system", form: boolean, backup: true},
+		{name: "one-file-system", form: boolean},
 		// Whether an empty stream, and folders that held files and are now empty, are accepted.
-		{name: "allow-empty", form: boolean, backup: true},
+		{name: "allow-empty", form: boolean},
 		// Whether a consistent copy of each SQLite database is stored; see docs/guides/databases.md. Default: true.
-		{name: "sqlite", form: boolean, backup: true},
+		{name: "sqlite", form: boolean},
 		// Whether only the changes in SQLite files and SQL dumps are sent; see docs/guides/databases.md#send-only-what-has-changed.
 		// Default: true in a store of your own.
-		{name: "small-chunks", form: boolean, backup: true},
+		{name: "small-chunks", form: boolean},
 		// Databases that need neither a dump nor a sound copy; see docs/guides/databases.md#a-database-that-may-be-torn.
-		{name: "without-dump", form: list, backup: true, file: true},
+		{name: "without-dump", form: list, file: true},
 		// Whether files that seem unchanged are read again.
-		{name: "force", form: boolean, backup: true},
+		{name: "force", form: boolean},
 		// The file for the backup's metrics; see docs/reference/metrics.md#backup.
-		{name: "metrics-textfile", backup: true, file: true},
+		{name: "metrics-textfile", file: true},
 		// The most that is sent per second, such as `2MB` or `10Mbit`. Default: unlimited.
-		{name: "limit-upload", backup: true, shared: true},
+		{name: "limit-upload", shared: true},
 		// The most that is received per second. Default: unlimited.
-		{name: "limit-download", backup: true, shared: true},
+		{name: "limit-download", shared: true},
 		// How long to wait for another holdfast that is writing to the vault.
 		{name: "retry-lock", shared: true, preset: "2h"},
 		// How long a run may take. Default: unlimited.

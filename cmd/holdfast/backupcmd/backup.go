@@ -20,11 +20,10 @@ import (
 	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/ignorefile"
 	"holdfast/vault/backuprun"
-	"holdfast/vault/jobs"
 )
 
 func BackupCommand(a *cli.App) *cobra.Command {
-	var f backupflags.BackupFlags
+	var f backupflags.Settings
 	c := &cobra.Command{
 		Use: "backup PATH...", Short: "store files, folders or a stream as a snapshot", GroupID: cli.GroupMerchant,
 		Long: "Reads the paths and stores what is new. The backup is reported as \"durable\" only when its\n" +
@@ -42,7 +41,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 			"or a database may be torn; 4 saved, but with less than a safe margin.",
 		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := f.ReadStream(); err != nil {
+			if err := f.Finish(args); err != nil {
 				return err
 			}
 			if f.Command {
@@ -50,7 +49,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 					return err
 				}
 			}
-			return runBackup(c.Context(), a, args, f, nil)
+			return runBackup(c.Context(), a, f)
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
@@ -65,9 +64,9 @@ func BackupCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// runBackup makes the backup of a command line, or of a job that stands for one. The job may be nil.
-func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags, job *jobs.Job) error {
-	b, done, err := backupConfig(ctx, a, args, f)
+// runBackup makes the backup of a command line or of a job.
+func runBackup(ctx context.Context, a *cli.App, f backupflags.Settings) error {
+	b, done, err := backupConfig(ctx, a, f)
 	if err != nil {
 		return err
 	}
@@ -78,32 +77,35 @@ func runBackup(ctx context.Context, a *cli.App, args []string, f backupflags.Bac
 	if slices.Contains(f.WithoutDump, "") {
 		return exit.Usagef("--without-dump names no path (is a shell variable not set?)")
 	}
-	req := backup.Request{Backup: b, PlainSQLite: !f.SQLite, WithoutDump: f.WithoutDump, Job: job, Pending: a.Batch}
+	dir := f.Origin.Dir
+	metrics := metricsFile{path: dir.Path(f.Metrics), sources: b.Paths}
+	b.Paths = dir.Paths(b.Paths)
+	req := backup.Request{Backup: b, PlainSQLite: !f.SQLite, WithoutDump: dir.Paths(f.WithoutDump), Job: f.Origin.Job, Pending: a.Batch}
 	if f.DryRun {
 		return dryRun(ctx, a, req)
 	}
-	return store(ctx, a, req, f.Metrics)
+	return store(ctx, a, req, metrics)
 }
 
-// backupConfig turns flags into what to back up. The function that it returns
+// backupConfig turns settings into what to back up, with its Paths as they are written. The function that it returns
 // closes what was opened.
-func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags) (backuprun.Backup, func(), error) {
+func backupConfig(ctx context.Context, a *cli.App, f backupflags.Settings) (backuprun.Backup, func(), error) {
 	nothing := func() {}
 	b := backuprun.Backup{Host: f.Host, Tags: f.Tags, Program: "holdfast " + cli.Version(), Force: f.Force, AllowEmpty: f.AllowEmpty, CountChanges: a.LikeRestic()}
-	b.SmallChunks = f.SmallChunks()
+	b.SmallChunks = f.SmallChunks
 	if f.Command || f.StdinName != "" {
-		return streamConfig(ctx, a, b, args, f)
+		return streamConfig(ctx, a, b, f)
 	}
 	var listed []string
 	exact, err := exactPaths(a, f.Restic)
 	if err != nil {
 		return b, nothing, err
 	}
-	if b.Paths, listed, err = PathsFrom(a, args, f.FilesFrom, exact...); err != nil {
+	if b.Paths, listed, err = PathsFrom(a, f.Origin, f.Args, f.FilesFrom, exact...); err != nil {
 		return b, nothing, err
 	}
 	if len(b.Paths) == 0 && len(f.FilesFrom) > 0 {
-		return b, nothing, exit.Usagef("--files-from: %s names no path", strings.Join(f.FilesFrom, ", "))
+		return b, nothing, exit.Usagef("%s: %s names no path", f.Origin.Name("files-from"), strings.Join(f.FilesFrom, ", "))
 	}
 	if len(b.Paths) == 0 {
 		return b, nothing, exit.Usagef("name what to back up: a PATH, --files-from or --stdin-name")
@@ -113,20 +115,20 @@ func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.
 		return b, nothing, err
 	}
 	if err := ignorefile.CheckName(f.IgnoreFile); err != nil && f.IgnoreFile != "" {
-		return b, nothing, exit.Usagef("--ignore-file: %w; for one file with all patterns, use --exclude-file", err)
+		return b, nothing, exit.Usagef("%s: %w; for one file with all patterns, use %s", f.Origin.Name("ignore-file"), err, f.Origin.Name("exclude-file"))
 	}
 	b.Archive = archiver.Options{
 		IgnoreFile: f.IgnoreFile, Listed: listed,
 		Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
 	}
-	if b.Archive.ReadFrom, err = backupflags.ReadFrom(f.ReadFrom, b.Paths); err != nil {
+	if b.Archive.ReadFrom, err = backupflags.ReadFrom(f.Origin, f.ReadFrom, f.Origin.Dir.Paths(b.Paths)); err != nil {
 		return b, nothing, err
 	}
 	err = f.Restic.Apply(&b.Archive)
 	return b, nothing, err
 }
 
-func streamConfig(ctx context.Context, a *cli.App, b backuprun.Backup, args []string, f backupflags.BackupFlags) (backuprun.Backup, func(), error) {
+func streamConfig(ctx context.Context, a *cli.App, b backuprun.Backup, f backupflags.Settings) (backuprun.Backup, func(), error) {
 	nothing := func() {}
 	if f.StdinName == "" {
 		return b, nothing, exit.Usagef("--stdin-name is needed: the file name under which the stream is stored")
@@ -135,20 +137,20 @@ func streamConfig(ctx context.Context, a *cli.App, b backuprun.Backup, args []st
 		return b, nothing, exit.Usagef("--files-from cannot be used with --stdin-name: a stream is a snapshot of its own")
 	}
 	if len(f.ReadFrom) > 0 {
-		return b, nothing, exit.Usagef("--read-from cannot be used with --stdin-name: a stream has no folder")
+		return b, nothing, exit.Usagef("%s cannot be used with %s: a stream has no folder", f.Origin.Name("read-from"), f.Origin.Name("stdin-name"))
 	}
 	b.Name, b.Stream = f.StdinName, a.In
 	if !f.Command {
-		if len(args) > 0 {
+		if len(f.Args) > 0 {
 			return b, nothing, exit.Usagef("PATH cannot be used with --stdin-name: give one or the other")
 		}
 		return b, nothing, nil
 	}
-	if len(args) == 0 {
+	if len(f.Args) == 0 {
 		return b, nothing, exit.Usagef("--from-command needs a command after --")
 	}
-	s := &commandStream{cmd: exec.CommandContext(ctx, args[0], args[1:]...), forAlarm: a.Forward != nil}
-	s.cmd.Stderr = a.Err
+	s := &commandStream{cmd: exec.CommandContext(ctx, f.Args[0], f.Args[1:]...), forAlarm: a.Forward != nil}
+	s.cmd.Dir, s.cmd.Stderr = string(f.Origin.Dir), a.Err
 	shell.CancelChildren(ctx, s.cmd)
 	if s.cmd.Err != nil {
 		return b, nothing, cannotRun(s.cmd.Err)

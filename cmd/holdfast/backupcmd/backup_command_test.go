@@ -18,8 +18,8 @@ func TestCommandWaitsForItsReader(t *testing.T) {
 	if _, err := exec.LookPath("echo"); err != nil {
 		t.Skip(err)
 	}
-	f := backupflags.BackupFlags{StdinName: "dump", Command: true}
-	b, stop, err := streamConfig(t.Context(), (&cli.App{Err: io.Discard}), backuprun.Backup{}, []string{"echo", "rows"}, f)
+	f := backupflags.Settings{StdinName: "dump", Command: true, Args: []string{"echo", "rows"}}
+	b, stop, err := streamConfig(t.Context(), (&cli.App{Err: io.Discard}), backuprun.Backup{}, f)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,8 @@ func TestCommandWaitsForItsReader(t *testing.T) {
 	if text, err := io.ReadAll(b.Stream); err != nil || string(text) != "rows\n" {
 		t.Errorf("%q, %v", text, err)
 	}
-	if _, _, err := streamConfig(t.Context(), (&cli.App{}), backuprun.Backup{}, []string{"no such command"}, f); exit.Explain(err).Exit != exit.Usage {
+	f.Args = []string{"no such command"}
+	if _, _, err := streamConfig(t.Context(), (&cli.App{}), backuprun.Backup{}, f); exit.Explain(err).Exit != exit.Usage {
 		t.Error(err)
 	}
 }
@@ -40,13 +41,14 @@ func TestCommandWaitsForItsReader(t *testing.T) {
 func TestStreamIsStoredAlone(t *testing.T) {
 	for _, c := range []struct {
 		args []string
-		f    backupflags.BackupFlags
+		f    backupflags.Settings
 	}{
-		{[]string{"/srv/shop"}, backupflags.BackupFlags{StdinName: "dump"}},
-		{nil, backupflags.BackupFlags{StdinName: "dump", FilesFrom: []string{"list"}}},
-		{[]string{"echo", "rows"}, backupflags.BackupFlags{StdinName: "dump", Command: true, FilesFrom: []string{"list"}}},
+		{[]string{"/srv/shop"}, backupflags.Settings{StdinName: "dump"}},
+		{nil, backupflags.Settings{StdinName: "dump", FilesFrom: []string{"list"}}},
+		{[]string{"echo", "rows"}, backupflags.Settings{StdinName: "dump", Command: true, FilesFrom: []string{"list"}}},
 	} {
-		if _, _, err := backupConfig(t.Context(), (&cli.App{Err: io.Discard}), c.args, c.f); err == nil || exit.Explain(err).Exit != exit.Usage {
+		c.f.Args = c.args
+		if _, _, err := backupConfig(t.Context(), (&cli.App{Err: io.Discard}), c.f); err == nil || exit.Explain(err).Exit != exit.Usage {
 			t.Errorf("%q %+v: %v", c.args, c.f, err)
 		}
 	}

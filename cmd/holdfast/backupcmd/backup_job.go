@@ -11,33 +11,35 @@ import (
 
 // ForJob makes a job's backup, or only shows what it would store.
 func ForJob(ctx context.Context, outer *cli.App, j jobs.Job, dryRun bool) error {
-	a := outer.ForJob()
-	if dryRun {
-		a.Verbose = outer.Verbose
+	a, f, err := readJob(outer, j)
+	if err != nil {
+		return err
 	}
-	return cli.InJobKeys(j, runForJob(ctx, a, j, dryRun))
+	if dryRun {
+		f.DryRun, a.Verbose = true, outer.Verbose
+	}
+	return a.Advised(cli.StandIn(ctx, "backup"), runBackup(ctx, a, f))
 }
 
 // CheckJob checks the keys of a job's backup. It does not open the vault.
 func CheckJob(ctx context.Context, outer *cli.App, j jobs.Job) error {
-	a := outer.ForJob()
+	a, f, err := readJob(outer, j)
+	if err != nil {
+		return err
+	}
 	a.CheckOnly = true
-	if err := runForJob(ctx, a, j, false); !errors.Is(err, cli.ErrChecked) {
-		return cli.InJobKeys(j, err)
+	if err := runBackup(ctx, a, f); !errors.Is(err, cli.ErrChecked) {
+		return err
 	}
 	return nil
 }
 
-func runForJob(ctx context.Context, a *cli.App, j jobs.Job, dryRun bool) error {
-	var f backupflags.BackupFlags
-	c := cli.StandIn(ctx, "backup")
-	f.Add(a, c)
-	if err := a.ReadJobKeys(c, j.Backup()); err != nil {
-		return err
+// readJob returns the settings of a job's backup, and the app that makes it.
+func readJob(outer *cli.App, j jobs.Job) (*cli.App, backupflags.Settings, error) {
+	a, err := outer.ForJob(j)
+	if err != nil {
+		return nil, backupflags.Settings{}, err
 	}
-	f.DryRun = dryRun
-	if err := f.ReadStream(); err != nil {
-		return err
-	}
-	return a.Advised(c, runBackup(ctx, a, c.Flags().Args(), f, &j))
+	f, err := backupflags.OfJob(a, j)
+	return a, f, err
 }

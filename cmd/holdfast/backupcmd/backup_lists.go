@@ -1,7 +1,6 @@
 package backupcmd
 
 import (
-	"os"
 	"slices"
 	"strings"
 
@@ -12,11 +11,12 @@ import (
 	"holdfast/snapshot"
 )
 
-// PathsFrom returns what is to be backed up, and which of it comes from a list only. Exact are
-// the paths of lists that were read already.
-func PathsFrom(a *cli.App, args, files []string, exact ...string) (paths, listed []string, err error) {
-	if _, err := os.Lstat("-"); err != nil && slices.Contains(args, "-") {
-		return nil, nil, exit.Usagef("-: standard input needs a name: --stdin-name NAME stores it, --files-from - reads paths from it")
+// PathsFrom returns what is to be backed up, as it is written, and the absolute paths of what comes from a list only.
+// Exact are the paths of lists that were read already.
+func PathsFrom(a *cli.App, from backupflags.Origin, args, files []string, exact ...string) (paths, listed []string, err error) {
+	setting := from.Name("files-from")
+	if slices.Contains(args, "-") && !from.Dir.Has("-") {
+		return nil, nil, exit.Usagef("-: standard input needs a name: --stdin-name NAME stores it, %s - reads paths from it", setting)
 	}
 	if slices.Contains(args, "") {
 		return nil, nil, exit.Usagef("a PATH is empty (is a shell variable not set?); for the current folder, use .")
@@ -25,17 +25,14 @@ func PathsFrom(a *cli.App, args, files []string, exact ...string) (paths, listed
 	named := slices.Clone(args)
 	var empty []string
 	for _, name := range files {
-		p, err := backupflags.ReadList(a, name, backupflags.PathLimits())
+		p, err := backupflags.ReadList(a, from, name, backupflags.PathLimits())
 		if err != nil {
-			return nil, nil, exit.Usagef("--files-from: %w", err)
+			return nil, nil, exit.Usagef("%s: %w", setting, err)
 		}
-		more := listedPaths(p, func(path string) bool {
-			_, err := os.Lstat(path)
-			return err == nil
-		})
+		more := listedPaths(p, from.Dir.Has)
 		// Zero bytes would cut lines in UTF-16 into names of one letter, among them "/".
 		if slices.Contains(more, "\n") {
-			return nil, nil, exit.Usagef("--files-from: %s has both lines and zero bytes: %w", name, typed.ErrEncoding)
+			return nil, nil, exit.Usagef("%s: %s has both lines and zero bytes: %w", setting, name, typed.ErrEncoding)
 		}
 		if a.LikeRestic() {
 			more = globbed(more)
@@ -58,11 +55,11 @@ func PathsFrom(a *cli.App, args, files []string, exact ...string) (paths, listed
 	if len(listed) == 0 {
 		return paths, nil, nil
 	}
-	given, err := snapshot.AbsolutePaths(named)
+	given, err := snapshot.AbsolutePaths(from.Dir.Paths(named))
 	if err != nil {
 		return nil, nil, err
 	}
-	if listed, err = snapshot.AbsolutePaths(listed); err != nil {
+	if listed, err = snapshot.AbsolutePaths(from.Dir.Paths(listed)); err != nil {
 		return nil, nil, err
 	}
 	slices.Sort(given)

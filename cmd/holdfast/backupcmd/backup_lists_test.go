@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"holdfast/cmd/holdfast/backupflags"
 	"holdfast/cmd/holdfast/cli"
 )
 
@@ -45,18 +46,18 @@ func TestListedPaths(t *testing.T) {
 func TestPathsFrom(t *testing.T) {
 	t.Chdir(t.TempDir())
 	a := cli.App{In: strings.NewReader("/srv/b\n/srv/link/\n/srv/c\n")}
-	paths, listed, err := PathsFrom(&a, []string{"/srv/c"}, []string{"-"})
+	paths, listed, err := PathsFrom(&a, backupflags.Origin{}, []string{"/srv/c"}, []string{"-"})
 	if err != nil || !slices.Equal(paths, []string{"/srv/c", "/srv/b", "/srv/link/", "/srv/c"}) || !slices.Equal(listed, []string{"/srv/b"}) {
 		t.Errorf("%q, of a list: %q, %v", paths, listed, err)
 	}
-	if _, _, err := PathsFrom(&a, []string{"-"}, nil); err == nil {
+	if _, _, err := PathsFrom(&a, backupflags.Origin{}, []string{"-"}, nil); err == nil {
 		t.Error("- is taken for a path")
 	}
 }
 
 func TestAListInUTF16WithoutItsMarkIsRefused(t *testing.T) {
 	a := cli.App{In: strings.NewReader("/srv/a\r\n/\x00b\x00\r\x00\n\x00")}
-	if paths, _, err := PathsFrom(&a, nil, []string{"-"}); err == nil || !strings.Contains(err.Error(), "as UTF-8") {
+	if paths, _, err := PathsFrom(&a, backupflags.Origin{}, nil, []string{"-"}); err == nil || !strings.Contains(err.Error(), "as UTF-8") {
 		t.Errorf("%q, %v", paths, err)
 	}
 }
@@ -64,7 +65,7 @@ func TestAListInUTF16WithoutItsMarkIsRefused(t *testing.T) {
 func TestEmptyListBesideOtherPaths(t *testing.T) {
 	var said strings.Builder
 	a := cli.App{In: strings.NewReader("# nothing\n"), Err: &said}
-	paths, _, err := PathsFrom(&a, []string{"/srv/c"}, []string{"-"})
+	paths, _, err := PathsFrom(&a, backupflags.Origin{}, []string{"/srv/c"}, []string{"-"})
 	if err != nil || len(paths) != 1 || !strings.Contains(said.String(), "warning: --files-from: - names no path") {
 		t.Errorf("%q, %v, said %q", paths, err, said.String())
 	}

@@ -10,6 +10,12 @@ import (
 	"holdfast/vault/news"
 )
 
+// metricsFile is where a backup's metrics go.
+type metricsFile struct {
+	path    string   // empty if none are wanted
+	sources []string // as they were written, which is how the label of a series has them
+}
+
 // WriteMetrics writes what a backup has done for a textfile collector of Prometheus,
 // whole or not at all. It is written only when there is a snapshot: so the time in it
 // grows old when backups fail. What is news, and the other

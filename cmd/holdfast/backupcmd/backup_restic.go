@@ -12,10 +12,10 @@ import (
 	"holdfast/internal/typed"
 )
 
-// exactPaths reads the lists of --files-from-verbatim and --files-from-raw.
+// exactPaths reads the lists of --files-from-verbatim and --files-from-raw, which no job has.
 func exactPaths(a *cli.App, f backupflags.ResticFlags) (paths []string, err error) {
 	for i, name := range slices.Concat(f.Verbatim, f.Raw) {
-		p, err := backupflags.ReadList(a, name, backupflags.PathLimits())
+		p, err := backupflags.ReadList(a, backupflags.Origin{}, name, backupflags.PathLimits())
 		if err != nil {
 			return nil, exit.Usagef("list of paths: %w", err)
 		}

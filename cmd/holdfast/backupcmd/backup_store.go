@@ -18,8 +18,8 @@ import (
 	"holdfast/vault/object"
 )
 
-// store makes the snapshot, and tells of it. Metrics is the file for them, or empty.
-func store(ctx context.Context, a *cli.App, req backup.Request, metrics string) error {
+// store makes the snapshot, and tells of it.
+func store(ctx context.Context, a *cli.App, req backup.Request, metrics metricsFile) error {
 	defer cli.CollectForBackup()()
 	s, err := a.OpenToAdd(ctx)
 	if err != nil {
@@ -29,7 +29,7 @@ func store(ctx context.Context, a *cli.App, req backup.Request, metrics string) 
 	start := time.Now()
 	st, err := s.Begin(ctx)
 	if err != nil {
-		return announce.TellNewsDespite(ctx, a, s, metrics, err)
+		return announce.TellNewsDespite(ctx, a, s, metrics.path, err)
 	}
 	a.WarnStanding(st)
 
@@ -42,15 +42,17 @@ func store(ctx context.Context, a *cli.App, req backup.Request, metrics string) 
 	if err != nil {
 		heard.tellWarnings(a)
 		heard.tellStalled(a)
-		return announce.TellNewsDespite(ctx, a, s, metrics, err)
+		return announce.TellNewsDespite(ctx, a, s, metrics.path, err)
 	}
 
 	took := time.Since(start)
 	printBackup(a, req.Backup, r.Result, took, changesSince(ctx, a, s, r.Result, current))
 	news := announce.TellNews(ctx, a, s)
-	if metrics != "" {
+	if metrics.path != "" {
 		all, _ := snaps.Sources(ctx, a, s.Catalog)
-		if err := WriteMetrics(metrics, req.Backup, r.Result, took, news, all); err != nil {
+		written := req.Backup
+		written.Paths = metrics.sources
+		if err := WriteMetrics(metrics.path, written, r.Result, took, news, all); err != nil {
 			a.Warn("the metrics could not be written: %v", err)
 		}
 	}

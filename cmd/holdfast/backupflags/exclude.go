@@ -5,10 +5,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"holdfast/internal/system/workdir"
 	"holdfast/snapshot"
 )
 
-// patternOrder is the order in which a backup's pattern flags were typed. They are applied in
+// patternOrder is the order in which a backup's pattern flags were typed, or a job's keys written. They are applied in
 // another: --exclude, --exclude-file, --iexclude, --iexclude-file.
 type patternOrder []patternArg
 
@@ -19,18 +20,27 @@ type patternArg struct {
 	value string
 }
 
+// patternSettings lists the settings with patterns in the order in which they are applied.
+func patternSettings() []string {
+	return []string{"exclude", "exclude-file", "iexclude", "iexclude-file"}
+}
+
+func (o *patternOrder) add(setting, value string) {
+	*o = append(*o, patternArg{setting, slices.Index(patternSettings(), setting), value})
+}
+
 // Watch records each use of the flags, which must be defined.
 func (o *patternOrder) Watch(flags *pflag.FlagSet) {
-	for rank, name := range []string{"exclude", "exclude-file", "iexclude", "iexclude-file"} {
+	for _, name := range patternSettings() {
 		f := flags.Lookup(name)
-		f.Value = watched{f.Value, func(value string) { *o = append(*o, patternArg{name, rank, value}) }}
+		f.Value = watched{f.Value, func(value string) { o.add(name, value) }}
 		f.DefValue = "" // or help shows []
 	}
 }
 
 // asTyped compiles the patterns in this order; nil if they are applied in it. InFile has the
 // patterns of each --exclude-file.
-func (o patternOrder) asTyped(inFile map[string][]string) (*snapshot.Matcher, error) {
+func (o patternOrder) asTyped(dir workdir.Dir, inFile map[string][]string) (*snapshot.Matcher, error) {
 	if slices.IsSortedFunc(o, func(a, b patternArg) int { return a.rank - b.rank }) {
 		return nil, nil
 	}
@@ -47,7 +57,7 @@ func (o patternOrder) asTyped(inFile map[string][]string) (*snapshot.Matcher, er
 		default:
 			folded = []string{arg.value}
 		}
-		m, err := compileExcludes(exact, folded)
+		m, err := compileExcludes(dir, exact, folded)
 		if err != nil {
 			return nil, err
 		}

@@ -4,10 +4,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/vault/backuprun"
 )
 
-// BackupFlags are the flags of `backup`.
-type BackupFlags struct {
+// Settings say what a backup is to do. Add has flags fill them in, and OfJob takes them from a job. Paths are as written.
+type Settings struct {
+	Origin Origin
+	Args   []string // the paths, or with Command the program and its arguments
+
 	Tags, Exclude, Iexclude, ExcludeFiles, IfPresent, FilesFrom []string
 	Caches, OneFS, DryRun, Force, AllowEmpty, SQLite            bool
 	Host, StdinName, Metrics, IgnoreFile                        string
@@ -15,11 +19,12 @@ type BackupFlags struct {
 	Command                                                     bool
 	Order                                                       patternOrder
 	Restic                                                      ResticFlags
+	SmallChunks                                                 backuprun.SmallChunks
 
 	smallChunks smallChunksFlag
 }
 
-func (f *BackupFlags) Add(a *cli.App, c *cobra.Command) {
+func (f *Settings) Add(a *cli.App, c *cobra.Command) {
 	fl := c.Flags()
 	f.Restic.add(fl)
 	fl.BoolVar(&a.NoScan, "no-scan", false, "do not measure the sources for the progress bar")
@@ -45,4 +50,10 @@ func (f *BackupFlags) Add(a *cli.App, c *cobra.Command) {
 	fl.BoolVar(&f.Command, "from-command", false, "store the output of the command after --; if it fails, no snapshot is made")
 	a.LineFlags(c)
 	fl.StringVar(&f.Metrics, "metrics-textfile", "", "write backup metrics to this file, for the Prometheus textfile collector")
+}
+
+// Finish completes the settings once the flags of Add are parsed.
+func (f *Settings) Finish(args []string) error {
+	f.Args, f.SmallChunks = args, f.smallChunks.choice()
+	return f.readStream()
 }

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/system/workdir"
 	"holdfast/internal/typed"
 	"holdfast/seal"
 	"holdfast/snapshot"
@@ -19,11 +20,11 @@ import (
 
 // ReadList refuses a list that an earlier one has used up, as happens to a pipe under any of its names.
 // It also refuses a file with a key: lines that match nothing are printed.
-func ReadList(a *cli.App, name string, limits ListLimits) ([]byte, error) {
-	p, from, err := readListFile(a, name, limits)
+func ReadList(a *cli.App, origin Origin, name string, limits ListLimits) ([]byte, error) {
+	p, from, err := readListFile(a, origin.Dir, name, limits)
 	switch {
 	case HoldsSecret(p):
-		return nil, fmt.Errorf("%s holds recovery words, a share or a key, and is not a list; to leave a file out of the backup, use --exclude", name)
+		return nil, fmt.Errorf("%s holds recovery words, a share or a key, and is not a list; to leave a file out of the backup, use %s", name, origin.Name("exclude"))
 	case err != nil || from == nil:
 	case len(p) > 0:
 		a.Lists = append(a.Lists, from)
@@ -54,13 +55,13 @@ func HoldsSecret(p []byte) bool {
 }
 
 // readListFile also returns which file it has read; nil if that is unknown.
-func readListFile(a *cli.App, name string, limits ListLimits) (p []byte, from fs.FileInfo, err error) {
+func readListFile(a *cli.App, dir workdir.Dir, name string, limits ListLimits) (p []byte, from fs.FileInfo, err error) {
 	in := a.In
 	switch {
 	case name != "-":
-		f, err := os.Open(name)
+		f, err := os.Open(dir.Path(name))
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, workdir.AsGiven(err, name)
 		}
 		defer f.Close()
 		in = f
@@ -73,37 +74,44 @@ func readListFile(a *cli.App, name string, limits ListLimits) (p []byte, from fs
 		from, _ = f.Stat()
 	}
 	if p, err = ReadLimited(in, limits); err != nil {
+		if name != "-" {
+			err = workdir.AsGiven(err, name)
+		}
 		err = fmt.Errorf("%s: %w", name, err)
 	}
 	return p, from, err
 }
 
 // Excludes compiles the patterns of flags and files, for Exclude and AsTyped of archiver.Options.
-func Excludes(a *cli.App, f BackupFlags) (applied, asTyped *snapshot.Matcher, err error) {
+func Excludes(a *cli.App, f Settings) (applied, asTyped *snapshot.Matcher, err error) {
 	exact := slices.Clone(f.Exclude)
 	inFile := map[string][]string{}
 	for _, name := range f.ExcludeFiles {
-		if inFile[name], err = ReadPatterns(a, "exclude-file", name); err != nil {
+		if inFile[name], err = ReadPatterns(a, f.Origin, "exclude-file", name); err != nil {
 			return nil, nil, err
 		}
 		exact = append(exact, inFile[name]...)
 	}
 	folded := slices.Clone(f.Iexclude)
 	for _, name := range f.Restic.IexcludeFiles {
-		if inFile[name], err = ReadPatterns(a, "iexclude-file", name); err != nil {
+		if inFile[name], err = ReadPatterns(a, f.Origin, "iexclude-file", name); err != nil {
 			return nil, nil, err
 		}
 		folded = append(folded, inFile[name]...)
 	}
-	if applied, err = compileExcludes(exact, folded); err == nil {
-		asTyped, err = f.Order.asTyped(inFile)
+	if applied, err = compileExcludes(f.Origin.Dir, exact, folded); err == nil {
+		asTyped, err = f.Order.asTyped(f.Origin.Dir, inFile)
 	}
 	return applied, asTyped, err
 }
 
-// compileExcludes reads patterns as they are typed on this machine, in the current folder.
-func compileExcludes(exact, folded []string) (*snapshot.Matcher, error) {
-	m, err := snapshot.Excluding(exact, folded)
+// compileExcludes reads patterns as they are typed on this machine, in a folder.
+func compileExcludes(dir workdir.Dir, exact, folded []string) (m *snapshot.Matcher, err error) {
+	if dir == "" {
+		m, err = snapshot.Excluding(exact, folded)
+	} else {
+		m, err = snapshot.ExcludingFrom(string(dir), exact, folded)
+	}
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}

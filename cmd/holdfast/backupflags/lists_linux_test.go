@@ -24,7 +24,7 @@ func TestSecondListOfAPipe(t *testing.T) {
 			if name == "fd" {
 				name = fmt.Sprintf("/dev/fd/%d", in.Fd())
 			}
-			if _, err := ReadList(&a, name, PathLimits()); (err != nil) != (i == 1 && name != os.DevNull) {
+			if _, err := ReadList(&a, Origin{}, name, PathLimits()); (err != nil) != (i == 1 && name != os.DevNull) {
 				t.Errorf("%q, list %d: %v", names, i+1, err)
 			}
 		}

@@ -33,8 +33,8 @@ func (f *ResticFlags) add(fl *pflag.FlagSet) {
 	fl.Uint8Var(&f.readers, "read-concurrency", 0, "how many files to read at once (default: 4)")
 }
 
-// ReadStream turns restic's flags for a stream into holdfast's.
-func (f *BackupFlags) ReadStream() error {
+// readStream turns restic's flags for a stream into holdfast's.
+func (f *Settings) readStream() error {
 	r := f.Restic
 	f.Command = f.Command || r.StdinCommand
 	switch {
@@ -61,15 +61,15 @@ func (f *ResticFlags) Apply(o *archiver.Options) error {
 }
 
 // ReadPatterns returns the patterns in files. With --compat restic, $NAME is a variable and $$ a dollar sign.
-func ReadPatterns(a *cli.App, flag string, files ...string) (patterns []string, err error) {
+func ReadPatterns(a *cli.App, from Origin, setting string, files ...string) (patterns []string, err error) {
 	for _, name := range files {
-		p, err := ReadList(a, name, PatternLimits())
+		p, err := ReadList(a, from, name, PatternLimits())
 		if err != nil {
-			return nil, exit.Usagef("--%s: %w", flag, err)
+			return nil, exit.Usagef("%s: %w", from.Name(setting), err)
 		}
 		lines, err := typed.Patterns(p)
 		if err != nil {
-			return nil, exit.Usagef("--%s: %s: %w", flag, name, err)
+			return nil, exit.Usagef("%s: %s: %w", from.Name(setting), name, err)
 		}
 		for _, line := range lines {
 			if a.LikeRestic() {

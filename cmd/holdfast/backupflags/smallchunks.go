@@ -18,12 +18,16 @@ func (f *smallChunksFlag) add(fl *pflag.FlagSet) {
 	f.flag = fl.Lookup("small-chunks")
 }
 
-// SmallChunks returns what the flags say.
-func (f *BackupFlags) SmallChunks() backuprun.SmallChunks {
+// choice returns what the flag says.
+func (f *smallChunksFlag) choice() backuprun.SmallChunks {
+	return smallChunksOf(f.flag.Changed, f.isOn)
+}
+
+func smallChunksOf(isGiven, isOn bool) backuprun.SmallChunks {
 	switch {
-	case f.smallChunks.flag == nil || !f.smallChunks.flag.Changed:
+	case !isGiven:
 		return backuprun.SmallChunksInOwnStore
-	case f.smallChunks.isOn:
+	case isOn:
 		return backuprun.SmallChunksOn
 	}
 	return backuprun.SmallChunksOff

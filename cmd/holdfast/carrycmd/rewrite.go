@@ -28,7 +28,7 @@ import (
 // rewriteFlags are the flags of `rewrite`.
 type rewriteFlags struct {
 	carry.Selection
-	patterns backupflags.BackupFlags
+	patterns backupflags.Settings
 	forget   deleting.ForgetFlags
 	now      atonce.Flags
 }

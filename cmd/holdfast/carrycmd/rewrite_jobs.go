@@ -18,7 +18,7 @@ import (
 
 // adviseExcluding names the command for each job of the vault that would back up the removed files again.
 // Of the flags for patterns, config change has a counterpart only for --exclude.
-func adviseExcluding(a *cli.App, s *vault.Session, plan *carry.Rewrite, f backupflags.BackupFlags) {
+func adviseExcluding(a *cli.App, s *vault.Session, plan *carry.Rewrite, f backupflags.Settings) {
 	patterns, err := setup.Exclusions(f.Exclude)
 	if err != nil || len(slices.Concat(f.Iexclude, f.ExcludeFiles, f.Restic.IexcludeFiles)) > 0 {
 		return

@@ -58,10 +58,17 @@ type NotEmpty struct{ pflag.Value }
 
 // Set reads what was typed.
 func (f NotEmpty) Set(text string) error {
-	if strings.Trim(text, ", \t") == "" {
-		return ErrEmptyValue
+	return UnlessEmpty(f.Value.Set)(text)
+}
+
+// UnlessEmpty returns set for a value that must not be empty.
+func UnlessEmpty(set func(text string) error) func(text string) error {
+	return func(text string) error {
+		if strings.Trim(text, ", \t") == "" {
+			return ErrEmptyValue
+		}
+		return set(text)
 	}
-	return f.Value.Set(text)
 }
 
 // decimalCounts has a command, and those below it, read 012 as twelve. The flag library would read
@@ -72,18 +79,18 @@ func decimalCounts(c *cobra.Command) {
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if slices.Contains([]string{"int", "int64", "uint64"}, f.Value.Type()) {
-			f.Value = decimal{f.Value}
+			f.Value = Decimal{f.Value}
 		}
 	})
 }
 
-// decimal is the value of an integer flag that ignores leading zeros.
-type decimal struct{ pflag.Value }
+// Decimal is the value of an integer flag that ignores leading zeros.
+type Decimal struct{ pflag.Value }
 
 var leadingZeros = regexp.MustCompile(`^([+-]?)0+([0-9])`)
 
 // Set reads what was typed.
-func (f decimal) Set(text string) error {
+func (f Decimal) Set(text string) error {
 	err := f.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
 	switch {
 	case err == nil:

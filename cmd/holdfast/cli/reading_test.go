@@ -163,8 +163,8 @@ func TestSecretsAreNoListsOfPaths(t *testing.T) {
 		"a guardian's key":  guardianKey,
 		"an operator's key": operatorKey,
 	} {
-		_, _, excludeErr := backupflags.Excludes(new(cli.App), backupflags.BackupFlags{ExcludeFiles: []string{path}})
-		_, _, pathsErr := backupcmd.PathsFrom(new(cli.App), nil, []string{path})
+		_, _, excludeErr := backupflags.Excludes(new(cli.App), backupflags.Settings{ExcludeFiles: []string{path}})
+		_, _, pathsErr := backupcmd.PathsFrom(new(cli.App), backupflags.Origin{}, nil, []string{path})
 		for _, err := range []error{excludeErr, pathsErr} {
 			if err == nil || exit.Explain(err).Exit != exit.Usage || !strings.Contains(err.Error(), "is not a list") {
 				t.Errorf("%s: %v", name, err)
@@ -176,7 +176,7 @@ func TestSecretsAreNoListsOfPaths(t *testing.T) {
 		"/" + strings.ReplaceAll(phrase, " ", "\n/"),
 		strings.Repeat("abandon\n", 23) + "art\n", // its checksum fits
 	} {
-		if _, err := backupflags.ReadList(new(cli.App), saved(t, list), backupflags.PathLimits()); err != nil {
+		if _, err := backupflags.ReadList(new(cli.App), backupflags.Origin{}, saved(t, list), backupflags.PathLimits()); err != nil {
 			t.Errorf("%q: %v", list, err)
 		}
 	}

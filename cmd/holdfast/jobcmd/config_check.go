@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os/exec"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/system/workdir"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
 )
@@ -74,7 +74,7 @@ func warnUninstalled(a *cli.App, j jobs.Job, s jobs.State) {
 }
 
 func checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error {
-	if err := enterJob(book, j); err != nil {
+	if err := checkName(book, j); err != nil {
 		return err
 	}
 	p, noVault := jobProfile(j)
@@ -82,7 +82,7 @@ func checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error
 	var rules deleting.KeepRules
 	if j.Keeps() && noVault == nil {
 		var err error
-		rules, err = keepRulesOf(ctx, a, j, p)
+		rules, err = keepRulesOf(a, j, p)
 		found = append(found, err)
 		if g, err := ledger.ReadGrant(p.Grant); len(p.Identities) == 0 || err == nil && g.Rights != ledger.Full {
 			found = append(found, errors.New("keep rules need a device that may read and delete; run holdfast forget on a machine with full rights"))
@@ -98,14 +98,16 @@ func checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error
 }
 
 func checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
-	found := []error{backupcmd.CheckJob(ctx, a, j)}
-	if command := j.Values("command"); len(command) > 0 && found[0] == nil { // backup looks only for a bare name
-		_, err := exec.LookPath(command[0])
+	dir := workdir.Dir(j.Dir())
+	failed = backupcmd.CheckJob(ctx, a, j)
+	var found []error
+	if command := j.Values("command"); len(command) > 0 && failed == nil { // backup looks only for a bare name
+		_, err := dir.LookPath(command[0])
 		found = append(found, err)
 	}
 	for _, path := range j.Values("paths") {
-		_, err := setup.Stat(path)
-		found = append(found, err)
+		_, err := setup.Stat(dir.Path(path))
+		found = append(found, workdir.AsGiven(err, path))
 	}
 	for _, err := range found {
 		if errors.Is(err, fs.ErrNotExist) && j.Value("before") != "" {

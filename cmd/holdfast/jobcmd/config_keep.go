@@ -1,7 +1,6 @@
 package jobcmd
 
 import (
-	"context"
 	"strings"
 	"time"
 
@@ -18,8 +17,8 @@ import (
 )
 
 // keepRulesOf reads a job's keep rules as forget does. It asks no node.
-func keepRulesOf(ctx context.Context, a *cli.App, j jobs.Job, p local.Profile) (deleting.KeepRules, error) {
-	rules, err := releasecmd.ReadJobRules(ctx, a, j, p)
+func keepRulesOf(a *cli.App, j jobs.Job, p local.Profile) (deleting.KeepRules, error) {
+	rules, err := releasecmd.ReadJobRules(a, j, p)
 	if err != nil {
 		return deleting.KeepRules{}, err
 	}
@@ -35,12 +34,12 @@ func keepRulesOf(ctx context.Context, a *cli.App, j jobs.Job, p local.Profile) (
 }
 
 // unheld notes the rules that keep snapshots which one key could expire.
-func (e *examination) unheld(ctx context.Context, j jobs.Job) {
+func (e *examination) unheld(j jobs.Job) {
 	p, err := jobProfile(j)
 	if err != nil || !j.Keeps() {
 		return
 	}
-	r, err := keepRulesOf(ctx, e.a, j, p)
+	r, err := keepRulesOf(e.a, j, p)
 	if err != nil || r.Charter.Expiry == (ledger.Expiry{}) {
 		return
 	}

@@ -41,7 +41,7 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 			e.vaults(c.Context())
 			e.kits()
 			e.fuse()
-			e.jobs(c) // last: it changes the working folder
+			e.jobs(c)
 			if err := c.Context().Err(); err != nil {
 				return err
 			}

@@ -35,7 +35,7 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 	if err != nil {
 		e.failed("configuration", err)
 	}
-	e.backedUpKeys(all) // before a job's check changes the working folder
+	e.backedUpKeys(all)
 	for _, j := range all {
 		if j.Value("vault") == "" {
 			j.Override("vault", os.Getenv(cli.EnvVault), "environment: "+cli.EnvVault)
@@ -45,7 +45,7 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 			continue
 		}
 		e.good("configuration", "job %s is valid", j.Name)
-		e.unheld(c.Context(), j)
+		e.unheld(j)
 		switch s, _ := f.book.State(j.Name, e.a.Clock()); {
 		case j.Schedule.String() == s.Schedule.String():
 		case j.Schedule.IsZero():

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -140,7 +139,7 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 	j := all[0]
 	own, named := jobSetup(j).Vault, j.Value("vault") != ""
 	override(a, j, o.overrides)
-	if err := enterJob(f.book, j); err != nil {
+	if err := checkName(f.book, j); err != nil {
 		if !o.dry {
 			tellUnrecorded(ctx, a, j, err)
 		}
@@ -165,12 +164,12 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 
 const hintAfterFailed = "the after hook failed; start what the job has stopped, then: holdfast run "
 
-// enterJob changes to the job's folder.
-func enterJob(book jobs.Book, j jobs.Job) error {
+// checkName refuses a job whose name belongs to a job of another file.
+func checkName(book jobs.Book, j jobs.Job) error {
 	if err := book.CheckName(j); err != nil {
 		return exit.WithHint(fmt.Errorf("job %s: %w", j.Name, err), exit.Config, "rename one of them; if the job has moved: holdfast schedule remove "+j.Name)
 	}
-	return errors.Join(os.Chdir(j.Dir()), os.Setenv("PWD", j.Dir()))
+	return nil
 }
 
 func jobProfile(j jobs.Job) (p local.Profile, err error) {
@@ -309,7 +308,7 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 				a.Warn("the keep rules of job %s are skipped in another vault", j.Name)
 				return nil
 			}
-			rules, err := readRules(ctx, a, j)
+			rules, err := readRules(a, j)
 			if err != nil {
 				return err
 			}
@@ -349,17 +348,17 @@ func explainRun(ctx context.Context, a *cli.App, j jobs.Job, err error) error {
 	return err
 }
 
-func readRules(ctx context.Context, a *cli.App, j jobs.Job) (*releasecmd.JobRules, error) {
+func readRules(a *cli.App, j jobs.Job) (*releasecmd.JobRules, error) {
 	p, err := jobProfile(j)
 	if err != nil {
 		return nil, err
 	}
-	return releasecmd.ReadJobRules(ctx, a, j, p)
+	return releasecmd.ReadJobRules(a, j, p)
 }
 
 func previewRules(ctx context.Context, a *cli.App, j jobs.Job) (forget.Choice, error) {
 	a.Quiet = true // forget would advise --apply
-	rules, err := readRules(ctx, a, j)
+	rules, err := readRules(a, j)
 	if err != nil {
 		return forget.Choice{}, err
 	}

@@ -3,7 +3,6 @@ package jobcmd
 import (
 	"context"
 	"errors"
-	"os"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -17,7 +16,7 @@ func finishJob(ctx context.Context, a *cli.App, book jobs.Book, file, name strin
 		if err != nil {
 			return jobs.Job{}, err
 		}
-		return all[0], enterJob(book, all[0])
+		return all[0], checkName(book, all[0])
 	})
 	if errors.Is(err, jobs.ErrHook) {
 		return exit.WithHint(err, exit.Failed, hintAfterFailed+name)
@@ -36,10 +35,8 @@ func finishKilledJobs(ctx context.Context, a *cli.App, book jobs.Book) {
 		if !s.AfterDue {
 			continue
 		}
-		here, _ := os.Getwd() // a folder that is gone needs no return
 		if err := finishJob(ctx, a, book, s.File, s.Name); err != nil {
 			a.Warn("job %s: %v", s.Name, err)
 		}
-		_ = errors.Join(os.Chdir(here), os.Setenv("PWD", here)) // likewise
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/unattended"
@@ -81,7 +80,5 @@ func retryJob(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State) err
 	if err := timer.Scheduler(s.Scheduler).Start(ctx, t); !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
-	here, _ := os.Getwd() // a folder that is gone needs no return
-	defer func() { _ = errors.Join(os.Chdir(here), os.Setenv("PWD", here)) }()
 	return Run(ctx, a, s.File, s.Name)
 }

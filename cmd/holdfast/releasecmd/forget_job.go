@@ -1,14 +1,14 @@
 package releasecmd
 
 import (
+	"cmp"
 	"context"
+	"time"
 
-	"github.com/spf13/cobra"
-
-	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/ledger"
+	"holdfast/snapshot/retention"
 	"holdfast/vault/deletion/forget"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
@@ -17,22 +17,65 @@ import (
 // JobRules are the keep rules of a job, for the snapshots that it has made on this machine.
 type JobRules struct {
 	app   *cli.App
-	cmd   *cobra.Command // for the hints of a failure
 	flags deleting.ForgetFlags
 }
 
 // ReadJobRules reads and checks a job's keep rules. It asks no node.
-func ReadJobRules(ctx context.Context, outer *cli.App, j jobs.Job, p local.Profile) (*JobRules, error) {
-	r := &JobRules{app: outer.ForJob(), cmd: cli.StandIn(ctx, "forget")}
-	warnRepeated := defineForget(r.app, r.cmd, &r.flags, new(atonce.Flags))
-	if err := r.app.ReadJobKeys(r.cmd, j.Forget(p.Device.Public().String(), cli.Hostname())); err != nil {
-		return nil, cli.InJobKeys(j, err)
+func ReadJobRules(outer *cli.App, j jobs.Job, p local.Profile) (*JobRules, error) {
+	a, err := outer.ForJob(j)
+	if err != nil {
+		return nil, err
 	}
-	if err := r.flags.Finish(nil); err != nil {
-		return nil, cli.InJobKeys(j, err)
+	f, err := forgetOfJob(j, p.Device.Public().String(), cli.Hostname())
+	if err != nil {
+		return nil, err
 	}
-	warnRepeated()
-	return r, nil
+	return &JobRules{app: a, flags: f}, nil
+}
+
+// forgetOfJob returns what a job's keep rules ask for. Other machines may have a job of the same name.
+//
+// SPEC: Keep rules see only snapshots with that tag from this device and host
+func forgetOfJob(j jobs.Job, device, hostname string) (f deleting.ForgetFlags, err error) {
+	f.Filter.Tags, f.Filter.Devices = []string{j.Tag()}, []string{device}
+	host := cmp.Or(j.Value("host"), hostname)
+	if err := cli.UnlessEmpty(cli.AddTo(&f.Filter.Hosts))(host); err != nil {
+		return f, cli.KeyError("host", host, err)
+	}
+	for _, rule := range ruleKeys(&f) {
+		if err := cli.ReadKey(j, rule.key, rule.set); err != nil {
+			return f, err
+		}
+	}
+	if j.Has("keep.group-by") {
+		list := j.Value("keep.group-by")
+		if f.Policy.By, err = retention.ParseGrouping(list); err != nil {
+			return f, cli.KeyError("keep.group-by", list, err)
+		}
+	}
+	f.Hold = j.IsOn("keep.hold")
+	err = f.Finish(nil)
+	return f, err
+}
+
+// ruleKey is a key of a job's keep table, with what reads its values.
+type ruleKey struct {
+	key string
+	set func(text string) error
+}
+
+func ruleKeys(f *deleting.ForgetFlags) []ruleKey {
+	count := func(n *int) func(string) error { return cli.Decimal{Value: (*keepCount)(n)}.Set }
+	span := func(d *time.Duration) func(string) error { return (*deleting.KeepSpan)(d).Set }
+	addTag := func(text string) error {
+		f.Tags = append(f.Tags, text)
+		return nil
+	}
+	keys := []ruleKey{{"keep.last", count(&f.Policy.Last)}, {"keep.within", cli.UnlessEmpty(span(&f.Policy.Within))}}
+	for _, r := range periodRules(&f.Policy) {
+		keys = append(keys, ruleKey{"keep." + r.name, count(r.count)}, ruleKey{"keep.within-" + r.name, span(r.within)})
+	}
+	return append(keys, ruleKey{"keep.tag", cli.UnlessEmpty(addTag)})
 }
 
 // For returns the rules as they would work under a charter.
@@ -43,7 +86,7 @@ func (r *JobRules) For(charter ledger.Charter) deleting.KeepRules {
 // Preview prints and returns what the rules keep and let go. It changes nothing.
 func (r *JobRules) Preview(ctx context.Context) (forget.Choice, error) {
 	choice, err := runForget(ctx, r.app, nil, r.flags)
-	return choice, r.app.Advised(r.cmd, err)
+	return choice, r.app.Advised(cli.StandIn(ctx, "forget"), err)
 }
 
 // Apply requests the deletions, and carries out what is allowed now. The guardians see the reason.
@@ -51,5 +94,5 @@ func (r *JobRules) Apply(ctx context.Context, reason string) error {
 	f := r.flags
 	f.Apply, f.Reason = true, reason
 	_, err := runForget(ctx, r.app, nil, f)
-	return r.app.Advised(r.cmd, err)
+	return r.app.Advised(cli.StandIn(ctx, "forget"), err)
 }

@@ -22,11 +22,11 @@ func (m *morePatterns) add(fl *pflag.FlagSet, name string) {
 
 // load adds the patterns of the files to exact and to m.folded.
 func (m *morePatterns) load(a *cli.App, name string, exact *[]string) error {
-	more, err := backupflags.ReadPatterns(a, name+"-file", m.files...)
+	more, err := backupflags.ReadPatterns(a, backupflags.Origin{}, name+"-file", m.files...)
 	if err != nil {
 		return err
 	}
-	folded, err := backupflags.ReadPatterns(a, "i"+name+"-file", m.foldedFiles...)
+	folded, err := backupflags.ReadPatterns(a, backupflags.Origin{}, "i"+name+"-file", m.foldedFiles...)
 	*exact, m.folded = append(*exact, more...), append(m.folded, folded...)
 	return err
 }

@@ -40,7 +40,7 @@ func (f *offsiteFlags) define(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.noLocks, offsiteNoLocksFlag, false, "accept an off-site copy without locks, which is safe from fire, and not from root")
 }
 
-// check comes before anything is made. It makes the paths absolute, since a job's run changes the working folder.
+// check comes before anything is made. It makes the paths absolute.
 func (f *offsiteFlags) check(churns bool) error {
 	if f.address == "" {
 		if *f != (offsiteFlags{}) {

@@ -19,6 +19,7 @@ const (
 type Hook struct {
 	Text string
 	Env  []string // besides the variables of this process
+	Dir  string   // in which it runs; empty for the working folder of this process
 }
 
 // Failure is the error of a hook that has run.
@@ -38,7 +39,7 @@ func (h Hook) Run(ctx context.Context) error { return h.run(h.command(ctx, false
 func (h Hook) run(c *exec.Cmd, started func(pid int)) error {
 	defer OutliveOutput()()
 	var out output
-	c.Env = append(os.Environ(), h.Env...)
+	c.Dir, c.Env = h.Dir, h.environment()
 	read := connect(c, &out)
 	err := c.Start()
 	if err == nil {
@@ -53,6 +54,15 @@ func (h Hook) run(c *exec.Cmd, started func(pid int)) error {
 		return nil
 	}
 	return Failure{err, h.Text, string(out.tail)}
+}
+
+// environment has PWD, so that a shell names its folder as Dir does, also behind a link.
+func (h Hook) environment() []string {
+	env := os.Environ()
+	if h.Dir != "" {
+		env = append(env, "PWD="+h.Dir)
+	}
+	return append(env, h.Env...)
 }
 
 // output copies to standard error, keeps the end, and never fails.

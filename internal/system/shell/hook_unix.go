@@ -60,7 +60,7 @@ func connect(c *exec.Cmd, out io.Writer) (read func(wait func())) {
 	}
 	defer to.Close()
 	relay := inShell(context.Background(), relayScript)
-	relay.Stdout, relay.Stderr = to, os.Stderr
+	relay.Dir, relay.Stdout, relay.Stderr = c.Dir, to, os.Stderr
 	in, err := startDetached(relay)
 	if err != nil {
 		_ = from.Close() // nothing was read

@@ -44,7 +44,7 @@ func TestUndoChild(t *testing.T) {
 	if after == "" {
 		t.Skip("runs only as a child")
 	}
-	ctx, undo := Owe(t.Context(), Hook{after, []string{"BY=standby"}})
+	ctx, undo := Owe(t.Context(), Hook{Text: after, Env: []string{"BY=standby"}})
 	_ = undo.Do(ctx, Hook{Text: os.Getenv("TEST_BEFORE")}) // some cases stop it
 	if os.Getenv("TEST_PANIC") != "" {
 		go panic("in another goroutine")

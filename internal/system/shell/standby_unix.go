@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 )
 
 // standbyScript runs the hook when its input ends without the line "done". Other lines name the process to
@@ -29,7 +28,8 @@ type standby struct {
 // startStandby returns the zero value if no shell can be started. The hooks then fail with the reason.
 func startStandby(h Hook) standby {
 	c := inHookShell(context.Background(), standbyScript)
-	c.Env, c.Stderr = slices.Concat(os.Environ(), h.Env, []string{"HOLDFAST_UNDO=" + h.script()}), os.Stderr
+	c.Env = append(h.environment(), "HOLDFAST_UNDO="+h.script())
+	c.Dir, c.Stderr = h.Dir, os.Stderr
 	in, err := startDetached(c)
 	if err != nil {
 		return standby{}

@@ -11,7 +11,7 @@ import (
 // stopped. From Owe until Run has returned, no signal that can be caught ends this process. On Unix, a second
 // process runs the hook if this one crashes or is killed.
 type Undo struct {
-	text    string
+	hook    Hook
 	standby standby
 	release func()
 }
@@ -22,7 +22,7 @@ func Owe(ctx context.Context, h Hook) (context.Context, *Undo) {
 	ctx, cancel := context.WithCancel(ctx)
 	signalled, stop := signal.NotifyContext(context.Background(), AndHangup(os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)...)
 	unlink, undo := context.AfterFunc(signalled, cancel), OutliveOutput()
-	return ctx, &Undo{h.Text, startStandby(h), func() { undo(); unlink(); stop() }}
+	return ctx, &Undo{h, startStandby(h), func() { undo(); unlink(); stop() }}
 }
 
 // Do runs the hook that is to be undone. If this process dies meanwhile, the hook is killed first: it would
@@ -37,7 +37,8 @@ func (u *Undo) Do(ctx context.Context, h Hook) error {
 func (u *Undo) Run(ctx context.Context, env []string) error {
 	defer u.release()
 	defer u.standby.leave()
-	h := Hook{u.text, env}
+	h := u.hook
+	h.Env = env
 	c := h.command(ctx, true)
 	err := h.run(c, func(int) { u.standby.dismiss() })
 	if ctx.Err() == nil && c.ProcessState != nil && askedToStop(c.ProcessState) {
