@@ -59,7 +59,8 @@ func (c Config) closeAgain(ctx context.Context, s *bucketvault.Store, former tab
 			return err
 		}
 		if closed != (bucketaccess.Closed{}) {
-			reopen := fmt.Sprintf("holdfast bucket rewind %s --to %s --reopen%s", b.Name, c.At.Local().Format(time.RFC3339), c.vaultFlag())
+			reopen := fmt.Sprintf("holdfast bucket rewind %s --to %s --reopen", b.Name, c.At.Local().Format(time.RFC3339))
+			reopen += c.vaultFlag()
 			c.Options.Warn(fmt.Sprintf("bucket %s is less open than at that time, since a takeover opens nothing. "+
 				"--reopen also opens what you have closed on purpose: %s. Only if you want all of that: %s",
 				b.Name, strings.Join(closed.Openings(), "; "), reopen))

@@ -21,7 +21,10 @@ func (h *Host) AllHere(keys []ident.PublicKey) bool {
 func allAt(own []netip.Addr, nodes []Node) bool {
 	isOwn := func(a ma.Multiaddr) bool {
 		at, isIP := endpoint(a)
-		return isIP && (at.Addr().IsLoopback() || slices.Contains(own, at.Addr()))
+		if !isIP {
+			return false
+		}
+		return at.Addr().IsLoopback() || slices.Contains(own, at.Addr())
 	}
 	machines := map[string]bool{} // by the first address; "" for this one
 	for _, n := range nodes {

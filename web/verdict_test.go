@@ -84,7 +84,8 @@ func TestThePageHidesNoConcern(t *testing.T) {
 		if flaw.Kind == health.KitHere {
 			calmMark = "mark_needs_kit"
 		}
-		if (got.Mark.Word.Key == calmMark) != calm || calm && len(got.Also) != len(shown) {
+		hidesNotes := calm && len(got.Also) != len(shown)
+		if (got.Mark.Word.Key == calmMark) != calm || hidesNotes {
 			t.Errorf("%s: %+v", flaw.Kind, got)
 		}
 	}

@@ -13,8 +13,28 @@ func Fold(line, hang string, width int) []string {
 	if width <= 0 || Columns(line) <= width {
 		return []string{line}
 	}
-	words := unbreakable(strings.TrimLeft(line, " "))
-	lines := []string{line[:len(line)-len(strings.TrimLeft(line, " "))] + words[0]}
+	text := strings.TrimLeft(line, " ")
+	words := unbreakable(text)
+	words[0] = line[:len(line)-len(text)] + words[0]
+	return fill(words, hang, width)
+}
+
+// Wrap is Fold for a paragraph. It drops the text's own spacing and line ends, and breaks commands too. A width of 0, as
+// serial consoles and containers report it, leaves the text alone.
+func Wrap(text string, width int) string {
+	if width <= 0 {
+		return text
+	}
+	words := strings.Fields(text)
+	if len(words) == 0 {
+		return ""
+	}
+	return strings.Join(fill(words, "", width), "\n")
+}
+
+// fill puts as many words on each line as fit. There is at least one.
+func fill(words []string, hang string, width int) []string {
+	lines := []string{words[0]}
 	for _, word := range words[1:] {
 		last := &lines[len(lines)-1]
 		if word == "" || Columns(*last)+1+Columns(word) <= width {

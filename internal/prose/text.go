@@ -23,16 +23,6 @@ func ListOf(list []string) []string {
 	return list
 }
 
-// Wrap is Fold for a paragraph, whose own spacing and line ends are dropped. A width of 0, as serial consoles and
-// containers report it, leaves the text alone.
-func Wrap(text string, width int) string {
-	if width <= 0 {
-		return text
-	}
-	line := strings.Join(strings.Fields(text), " ")
-	return strings.Join(Fold(line, "", width), "\n")
-}
-
 // OneLine joins the lines of what the libraries below say.
 func OneLine(s string) string {
 	var lines []string

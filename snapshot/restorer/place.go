@@ -296,7 +296,9 @@ func (d *place) narrow(n *snapshot.Node) error {
 	granted := fs.FileMode(n.Mode & 0o077)
 	now.Xattrs, _ = filesys.FileXattrs(d.folder.Self()) // it returns all that can be read
 	class := groupClassOf(n)
-	if _, gid := d.run.owners.of(n); gid != now.GID && d.run.setsGroup(gid) || !bytes.Equal(groupClassOf(&now), class) {
+	_, gid := d.run.owners.of(n)
+	getsOtherGroup := gid != now.GID && d.run.setsGroup(gid)
+	if getsOtherGroup || !bytes.Equal(groupClassOf(&now), class) {
 		all := granted & (granted >> 3) // anybody may have changed class: only what everybody had is safe
 		for e := range slices.Chunk(class, snapshot.ACLEntry) {
 			all &= fs.FileMode(e[2])

@@ -95,7 +95,8 @@ func (w *watchedTrees) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error
 		return tree, err
 	}
 	place, isListed := w.dedup.index().Own(seal.KindTree, id, w.dedup.Device())
-	isReusable := isListed && (w.dedup.stored.has(place.Segment) || w.dedup.partly.has(place.Segment))
+	isHeld := w.dedup.stored.has(place.Segment) || w.dedup.partly.has(place.Segment)
+	isReusable := isListed && isHeld
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if isReusable && !slices.Contains(w.lost, place.Segment) {

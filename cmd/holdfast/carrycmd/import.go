@@ -169,7 +169,8 @@ func (t *ImportTally) end() error {
 	case t.grown != nil:
 		return exit.WithHint(t.grown, exit.Unread, "keep the repository; stop restic's jobs and run the same command again")
 	case t.thin:
-		return exit.WithHint(snaps.ErrBelow, exit.Below, "keep the repository until the vault passes holdfast status --exit-code"+prose.Mark(t.dropped, ", and for good if you need what was left out; see above"))
+		const until = "keep the repository until the vault passes holdfast status --exit-code"
+		return exit.WithHint(snaps.ErrBelow, exit.Below, until+prose.Mark(t.dropped, ", and for good if you need what was left out; see above"))
 	case t.dropped:
 		return exit.WithHint(errors.New("all data was imported, but not every entry or attribute; see above"), exit.Unread, "keep the repository if you need them")
 	}

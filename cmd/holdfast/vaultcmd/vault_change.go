@@ -275,7 +275,9 @@ func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, chang
 		a.Say("the charter is upgraded to version %d: every device, watcher and guardian of this vault now needs a current holdfast, "+
 			"and its nodes cannot go back to an older one", s.Replica.Charter().V)
 	}
-	if err = versionHint(err); err != nil && !out.Done && (!out.Request.Defined() || errors.Is(err, charters.ErrKeepsRequests)) {
+	err = versionHint(err)
+	hasNothingToShow := !out.Request.Defined() || errors.Is(err, charters.ErrKeepsRequests)
+	if err != nil && !out.Done && hasNothingToShow {
 		emitUnusable(a, out.Unusable)
 		return err
 	}

@@ -13,7 +13,9 @@ func Within(folder, path string) (string, bool) {
 	top := Resolved(folder)
 	topInfo, missing := os.Stat(top)
 	for at, below := Resolved(path), ""; ; at, below = filepath.Dir(at), filepath.Join(filepath.Base(at), below) {
-		if info, err := os.Stat(at); at == top || err == nil && missing == nil && os.SameFile(info, topInfo) {
+		info, err := os.Stat(at)
+		isSameFolder := err == nil && missing == nil && os.SameFile(info, topInfo)
+		if at == top || isSameFolder {
 			return filepath.Join(folder, below), true
 		}
 		if at == filepath.Dir(at) {
