@@ -42,7 +42,7 @@ linters:
 
   exclusions:
     rules:
-      - path: cmd/holdfast/main\.go
+      - path: cmd/holdfast(-lab)?/main\.go
         linters: [forbidigo]
       - path: _test\.go
         linters: [funlen, bodyclose, forbidigo] # time is synthetic there, and children print

@@ -287,11 +287,17 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	c.beyond = pl.besides(judged)
 	c.listed = list
 	c.Groups, c.Judged = f.Policy.Groups(list), byID
+	c.addLeaving(all)
+	return nil
+}
+
+// addLeaving adds the snapshots that no rule keeps, in their order.
+func (c *Choice) addLeaving(all []catalog.Snapshot) {
 	leaving := map[ident.CID]bool{}
 	for _, g := range c.Groups {
 		for _, d := range g.Decisions {
 			if !d.Stays() {
-				leaving[byID[d.ID].Link.CID] = true
+				leaving[c.Judged[d.ID].Link.CID] = true
 			}
 		}
 	}
@@ -300,7 +306,6 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 			c.Leave = append(c.Leave, snap)
 		}
 	}
-	return nil
 }
 
 // checkTags refuses a policy that depends on tags which are in doubt. Those of a revoked device's snapshots
