@@ -30,6 +30,7 @@ const (
 	Recorded
 	Declined
 	AccessKeys
+	RevokedKeys
 	Gateway
 	GatewayReport
 	Aside
@@ -75,6 +76,7 @@ func table() []row {
 		Recorded:         {"recorded", mib, "news of this machine's own commands is shown in full"},
 		Declined:         {"declined", mib, "`status` and `vault change --follow-network` propose again the operators that were declined there"},
 		AccessKeys:       {"s3-keys.toml", mib, "S3 clients are refused, and the next `serve s3` makes a new first key"},
+		RevokedKeys:      {"revoked-keys", 64 * mib, "removals of keys that have not reached the vault are forgotten; while it is damaged, a gateway accepts no key"},
 		Gateway:          {"gateway", mib, "commands cannot reach the gateway that runs; it writes the file at each start, and removes it when it stops"},
 		GatewayReport:    {"gateway-concerns", mib, "`status` misses the alarms of the gateway until it finds them again"},
 		Aside:            {"aside", 20, "the vault that `vault move` fills, or has replaced, makes every command need `--vault`"},

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"holdfast/bucket/accesskeys"
 )
 
 func TestEveryKindLoadsWhatItSaves(t *testing.T) {
@@ -61,5 +63,13 @@ func TestDocsHaveTheTable(t *testing.T) {
 	}
 	if !strings.Contains(strings.ReplaceAll(string(page), "\r", ""), "|---|\n"+want.String()+"\n") {
 		t.Errorf("the page lacks this table:\n%s", &want)
+	}
+}
+
+// Package accesskeys stands on a lower floor, and so names its file itself.
+func TestRevokedKeysAreTheBookOfAccessKeys(t *testing.T) {
+	path, limit := RevokedKeys.In("vault").Path, table()[RevokedKeys].limit
+	if path != accesskeys.BookFile("vault") || limit != accesskeys.MaxBook {
+		t.Errorf("the table has %s with %d bytes", path, limit)
 	}
 }
