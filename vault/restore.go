@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"holdfast/internal/errkind"
+	"holdfast/internal/prose"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
@@ -109,7 +110,8 @@ func (r Restored) err(end restore.Outcome) error {
 	case restore.AfterLoss:
 		return afterLoss(end.Losses[0])
 	case restore.Kept:
-		return fmt.Errorf("%w: %d changed since the snapshot and were kept, such as %q; OverwriteIfChanged replaces them", ErrRestoreIncomplete, r.Kept, r.KeptPaths[0])
+		return fmt.Errorf("%w: %d changed since the snapshot and were kept, such as %q; OverwriteIfChanged replaces them%s", ErrRestoreIncomplete, r.Kept, r.KeptPaths[0],
+			prose.Mark(r.KeptSet, ", but a database's folder must be emptied first"))
 	case restore.Emptied:
 		return fmt.Errorf("%w: a source was empty when the snapshot was made; earlier snapshots have its files", ErrRestoreIncomplete)
 	case restore.Renamed:

@@ -29,6 +29,7 @@ type Summary struct {
 
 	Kept      int64    // of Skipped, those that differ from the snapshot's
 	KeptPaths []string // the first of them, on the disk
+	KeptSet   bool     // some of them lie in a folder whose files must fit together
 
 	// Closed counts existing files and folders that did not get all the permissions that the snapshot
 	// gives to other users. ClosedPath is the first of them, on the disk.

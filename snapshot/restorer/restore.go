@@ -417,6 +417,7 @@ func (r *restoring) spare(j *restoreJob) {
 	}
 	r.mu.Lock()
 	r.sum.Kept++
+	r.sum.KeptSet = r.sum.KeptSet || j.dir.inKeptSet()
 	r.mu.Unlock()
 	r.list(&r.sum.KeptPaths, place)
 	e := snapshot.Event{Path: j.path(), Type: j.node.Type, Size: j.node.Size, Kept: true, KeptAt: place}

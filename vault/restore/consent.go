@@ -55,6 +55,9 @@ func (r *Run) settleConsent(ctx context.Context, p Pass) error {
 	case found.Kept == 0:
 		r.consents[id] = unasked(o)
 		return nil
+	case found.KeptSet: // a yes would leave the folder's newer files among the restored ones
+		r.consents[id] = consent{overwrite: restorer.IfOutdated}
+		return nil
 	case !r.cfg.Ask(ctx, o.Target, found):
 		r.consents[id] = consent{overwrite: restorer.IfOutdated}
 		return context.Cause(ctx)

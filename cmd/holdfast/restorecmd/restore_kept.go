@@ -45,7 +45,7 @@ func (r *Restoring) tellKept(out restore.Outcome) {
 	}
 	isOutranked := out.Verdict() != restore.Kept && len(out.Losses) == 0
 	if len(paths) > 0 && isOutranked && !out.Mixed {
-		r.Warn("to replace the files that differ, run the same command with --overwrite if-changed")
+		r.Warn("to replace the files that differ, %srun the same command with --overwrite if-changed", moveSetsAway(out))
 	}
 }
 
@@ -74,7 +74,21 @@ func (r *Restoring) errKept(out restore.Outcome) error {
 		err = fmt.Errorf("changed since the snapshot, and would be kept: %s, such as %s", files, cli.FileName(paths[0]))
 	}
 	replace := commandLine(r.Args).with("--overwrite", "if-changed")
-	return exit.WithHint(err, exit.Unread, "if the changes are wanted, nothing is left to do; to give them up and replace all these files, run: "+replace.String())
+	return exit.WithHint(err, exit.Unread, "if the changes are wanted, nothing is left to do; to give them up and replace all these files, "+
+		moveSetsAway(out)+"run: "+replace.String())
+}
+
+// moveSetsAway words the step that comes before a restore over folders whose files must fit together. It is empty
+// without such a folder. Replacing their files is not enough, since those that the snapshot lacks would stay.
+func moveSetsAway(out restore.Outcome) string {
+	var names []string
+	for _, path := range slices.Sorted(maps.Keys(out.KeptSets)) {
+		names = append(names, fmt.Sprint(cli.FileName(path)))
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "first move away all that is in " + prose.Some(names) + ", since newer files there would damage the restored ones, and then "
 }
 
 // tellClosed says that permissions have stayed tighter than the snapshot's. That is no failure, but even a quiet restore says it.
