@@ -36,12 +36,13 @@ func inflating(size int) map[string][]byte {
 	parts := fill(ma.StringCast("/tls").Bytes(), 8000)
 	name := tagged(idTag, make([]byte, minPeerID))
 	return map[string][]byte{
-		"named providers":         fill(tagged(providerTag, append(name, fill(tagged(addrTag, loopbackAt(1).Bytes()), 640)...)), size),
-		"empty closer peers":      fill(tagged(closerTag, nil), size),
-		"empty providers":         fill(tagged(providerTag, nil), size),
-		"empty addresses":         tagged(providerTag, fill(tagged(addrTag, nil), size-8)),
-		"short addresses":         fill(tagged(providerTag, fill(tagged(addrTag, loopbackAt(1).Bytes()), 640)), size),
-		"addresses of many parts": fill(tagged(providerTag, tagged(addrTag, parts)), size),
+		"named providers":             fill(tagged(providerTag, append(name, fill(tagged(addrTag, loopbackAt(1).Bytes()), 640)...)), size),
+		"providers without addresses": fill(tagged(providerTag, name), size),
+		"empty closer peers":          fill(tagged(closerTag, nil), size),
+		"empty providers":             fill(tagged(providerTag, nil), size),
+		"empty addresses":             tagged(providerTag, fill(tagged(addrTag, nil), size-8)),
+		"short addresses":             fill(tagged(providerTag, fill(tagged(addrTag, loopbackAt(1).Bytes()), 640)), size),
+		"addresses of many parts":     fill(tagged(providerTag, tagged(addrTag, parts)), size),
 	}
 }
 

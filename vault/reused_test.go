@@ -140,6 +140,7 @@ func TestBackupAfterAdmittedLosses(t *testing.T) {
 	})
 	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 11)
 	m.Backup(tree)
+	m.Restore("latest", tree) // its folders are now in the cache, so reading them shows no loss
 	clienttest.RemoveShards(t, n, n.Names()[:3])
 	st := statusUntil(m, func(st status.Status) bool {
 		judged := !slices.ContainsFunc(st.Holders, func(h status.HolderStatus) bool { return h.State == "" })
@@ -214,9 +215,22 @@ func TestBackupBeforeMembersFindALoss(t *testing.T) {
 	n := clienttest.NewNetwork(t, 4, 4)
 	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 14)
 	m.Backup(tree)
+	m.Restore("latest", tree) // its folders are now in the cache, so reading them shows no loss
 	clienttest.RemoveShards(t, n, n.Names()[:3])
 	if r := m.Backup(tree); r.Outcome().Alarms() {
 		t.Errorf("%s, %+v", r.Outcome(), r.Durability)
 	}
 	m.Restore("latest", tree)
+}
+
+// What is left can still be read, so only the backup's own questions show the loss.
+func TestBackupCountsNoShardsThatHoldersDeny(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	n := clienttest.NewNetwork(t, 4, 4)
+	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 15)
+	m.Backup(tree)
+	clienttest.RemoveShards(t, n, n.Names()[:2])
+	if r := m.Backup(tree); r.Outcome() != backuprun.OutcomeThin || r.Durability.MinShards != 2 {
+		t.Errorf("%s, %+v", r.Outcome(), r.Durability)
+	}
 }
