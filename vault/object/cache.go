@@ -197,11 +197,18 @@ func (c *cache) wait(ctx context.Context, e *entry, size int64) error {
 	return ctx.Err()
 }
 
+// openedRoom is what an opened section keeps decrypted. Segments that are neither short nor full have no limit
+// on their number, so each counts for that much more.
+const openedRoom = 9 * 64 << 10
+
 // bufferFor rounds a length up to pages. Long segments get buffers of one length, which are used again.
 func bufferFor(size int64) int64 {
 	const page = 4 << 10
 	if size > wholeLimit/2 {
 		return fullBuffer
+	}
+	if size > shortLimit {
+		size += openedRoom
 	}
 	return (max(size, 1) + page - 1) / page * page
 }

@@ -2,6 +2,7 @@ package object
 
 import (
 	"context"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,7 +54,7 @@ type ReaderConfig struct {
 	Prefers func(segment ident.CID) bool
 
 	// CacheSegments is for how many full segments there is room in memory, besides the short
-	// ones; 0 is 4, or fewer where memory is tight.
+	// ones; 0 is 4, or fewer where memory is tight. The same room takes more segments that are not full.
 	CacheSegments int
 	// Hedge is the least time that a holder gets before another one is asked for the
 	// same bytes; three times what answers of that length usually take, if that is
@@ -98,6 +99,9 @@ const (
 	shortLimit    = 1 << 20
 	shortRoom     = 24 << 20
 	shortSegments = 128
+	// anyNumberOfSegments limits a cache by its bytes alone. The folders of a snapshot lie in the metadata segments of
+	// many nights, and a walk goes back and forth among those.
+	anyNumberOfSegments = math.MaxInt
 	// plainBuffers is how many chunks are on their way out at once.
 	plainBuffers = 8
 	plainSize    = seal.MaxChunk + 64 // the decoder likes a little room behind
@@ -167,7 +171,7 @@ func NewReader(cfg ReaderConfig) *Reader {
 		stop:      stop,
 		after:     func(f func()) func() bool { return context.AfterFunc(ctx, f) },
 	}
-	r.cache = newCache(int64(cfg.CacheSegments)*fullBuffer, cfg.CacheSegments, r.spawn, r.evicted)
+	r.cache = newCache(int64(cfg.CacheSegments)*fullBuffer, anyNumberOfSegments, r.spawn, r.evicted)
 	if sizes.segments < defaultCache {
 		r.guardSmallCache()
 	}

@@ -299,3 +299,32 @@ func TestSlowHoldersAllSend(t *testing.T) {
 		})
 	})
 }
+
+// After many nights, a walk goes back and forth among their metadata segments, which are neither short nor full.
+func TestManyLongSegmentsStayInMemory(t *testing.T) {
+	const nights = 3 * defaultCache
+	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
+	var folders []seal.ChunkID
+	for night := range uint64(nights) {
+		w := b.writer()
+		id, err := w.Tree(t.Context(), noise(shortLimit+1, night))
+		if err != nil {
+			t.Fatal(err)
+		}
+		folders = append(folders, id)
+		b.finish(w)
+	}
+	r := b.reader()
+	walk := func() (fetched int64) {
+		for _, id := range folders {
+			if _, err := r.Tree(t.Context(), id); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return r.cfg.Counters.Fetched.Load()
+	}
+	walk() // by ranges, after which whole segments pay
+	if before, after := walk(), walk(); after != before {
+		t.Errorf("%d bytes are fetched again", after-before)
+	}
+}
