@@ -2,7 +2,6 @@ package member
 
 import (
 	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -12,12 +11,12 @@ import (
 
 // This file holds the order in which requests and opinions have arrived, so that other members fetch
 // only the new ones. It keeps the last ledger.MaxAmended, and begins anew with a new database.
+// What was stored before the first amendment needs none: a member without a bookmark is told of a gap.
 
-// Keys of aboutBucket.
+// Keys of aboutBucket. Releases up to 1.5.0 have left the key "noted" there, which nothing reads.
 const (
 	aboutAmendments = "amendments" // how many there have been
-	aboutAmended    = "amended "   // followed by a number: a random tag, and the request unless it marks a gap
-	aboutNoted      = "noted"      // the digests of the keys that were noted and are still kept, combined by XOR
+	aboutAmended    = "amended "   // followed by a number: a random tag, and the request
 )
 
 const tagSize = len(ledger.Bookmark{}.Tag)
@@ -29,43 +28,10 @@ func (x index) noteAmended(bucket string, key []byte) error {
 	if x.get(bucket, key) != nil {
 		return nil
 	}
-	return errors.Join(x.toggleNoted(digestOfKey(key)), x.amend(key[:ident.CIDSize]))
+	return x.amend(key[:ident.CIDSize])
 }
 
-// dropAmended deletes a key from casesBucket or opinionsBucket.
-func (x index) dropAmended(bucket string, key []byte) error {
-	if x.get(bucket, key) == nil {
-		return nil
-	}
-	return errors.Join(x.toggleNoted(digestOfKey(key)), x.bucket(bucket).Delete(key))
-}
-
-func digestOfKey(key []byte) int64 {
-	sum := ident.SumRaw(key).Hash()
-	return int64(binary.BigEndian.Uint64(sum[:]))
-}
-
-func (x index) toggleNoted(digest int64) error {
-	return x.bucket(aboutBucket).Put([]byte(aboutNoted), number(x.number(aboutNoted)^digest))
-}
-
-// completeAmended marks a gap if an earlier version, which notes nothing, has changed requests or opinions.
-// A count would miss that one has come and another has gone.
-func (x index) completeAmended() (err error) {
-	unnoted := x.number(aboutNoted)
-	for _, bucket := range []string{casesBucket, opinionsBucket} {
-		err = errors.Join(err, x.bucket(bucket).ForEach(func(k, _ []byte) error {
-			unnoted ^= digestOfKey(k)
-			return nil
-		}))
-	}
-	if err != nil || unnoted == 0 {
-		return err
-	}
-	return errors.Join(x.toggleNoted(unnoted), x.amend(nil))
-}
-
-// amend appends an amendment of a request. One without a request is a gap for all bookmarks before it.
+// amend appends an amendment of a request.
 func (x index) amend(request []byte) error {
 	n, about := x.number(aboutAmendments)+1, x.bucket(aboutBucket)
 	row := slices.Concat(make([]byte, tagSize), request)
@@ -85,7 +51,7 @@ func (x index) amendment(n int64) (at ledger.Bookmark, request ident.CID) {
 	if len(row) < tagSize {
 		return at, request
 	}
-	request, _ = ident.CIDFromBytes(row[tagSize:]) // none for a gap
+	request, _ = ident.CIDFromBytes(row[tagSize:]) // none where a release up to 1.5.0 has marked a gap
 	return ledger.Bookmark{Number: n, Tag: [tagSize]byte(row)}, request
 }
 

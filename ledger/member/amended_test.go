@@ -9,7 +9,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/ledger/member"
 )
 
 func TestAmended(t *testing.T) {
@@ -71,31 +70,20 @@ func TestSummaryShowsDamage(t *testing.T) {
 	}
 }
 
-// What an earlier version has stored is a gap, once, even if the number of requests is the same.
-func TestUnnotedRequestIsAGap(t *testing.T) {
+// A restart is no gap, so the others go on from their bookmarks.
+func TestBookmarkOutlastsARestart(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	v := w.vault
-	var requests []ident.CID
-	for i := range 2 {
-		request := v.Request(v.Owner, ledger.RequestRelease, ident.SumDagCBOR([]byte{byte(i)}))
-		mustNot(t, w.stores[0].Request(w.id(), request, ident.Signed{}))
-		mustNot(t, w.stores[0].Opine(w.id(), ledger.Veto, v.Opinion(v.Owner, ledger.Veto, request.CID())))
-		requests = append(requests, request.CID())
+	request := v.Request(v.Owner, ledger.RequestRelease, ident.SumDagCBOR(nil))
+	mustNot(t, w.stores[0].Request(w.id(), request, ident.Signed{}))
+	mustNot(t, w.stores[0].Opine(w.id(), ledger.Veto, v.Opinion(v.Owner, ledger.Veto, request.CID())))
+	at, before := must(w.stores[0].Amended(w.id(), ledger.Bookmark{})).Next, must(w.stores[0].Summary(w.id()))
+	s := w.reopen(0)
+	if a := must(s.Amended(w.id(), at)); a.Gap || a.Next != at {
+		t.Errorf("after a restart: gap %v, and bookmark %v in the place of %v", a.Gap, a.Next, at)
 	}
-	at := must(w.stores[0].Amended(w.id(), ledger.Bookmark{})).Next
-	restart := func(when string, gap bool) {
-		t.Helper()
-		before := must(w.stores[0].Summary(w.id()))
-		s := w.reopen(0)
-		a, changed := must(s.Amended(w.id(), at)), must(s.Summary(w.id())) != before
-		if at = a.Next; a.Gap != gap || changed != gap {
-			t.Errorf("%s: gap %v and a changed summary %v, want %v", when, a.Gap, changed, gap)
-		}
+	if must(s.Summary(w.id())) != before {
+		t.Error("a restart has changed the summary")
 	}
-	mustNot(t, member.DropCase(w.stores[0], w.id(), requests[0]))
-	restart("after this version has dropped a request", false)
-	mustNot(t, member.MoveCaseUnnoted(w.stores[0], w.id(), requests[1], requests[0]))
-	restart("after an earlier version", true)
-	restart("after that", false)
 }

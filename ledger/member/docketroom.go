@@ -150,11 +150,11 @@ func (v *vault) settled(x index, now time.Time, but ident.CID) (gone []ledger.Ca
 
 func (x index) dropCase(c ledger.Case) error {
 	request := c.Asked().CID()
-	err := errors.Join(x.dropAmended(casesBucket, request.Bytes()), x.bucket(pendingBucket).Delete(request.Bytes()))
+	err := errors.Join(x.bucket(casesBucket).Delete(request.Bytes()), x.bucket(pendingBucket).Delete(request.Bytes()))
 	for stance, list := range opinionsOf(c) {
 		for _, s := range list {
 			o, readErr := ledger.ReadOpinion(s, stance)
-			err = errors.Join(err, readErr, x.dropAmended(opinionsBucket, opinionKey(request, stance, o.By)))
+			err = errors.Join(err, readErr, x.bucket(opinionsBucket).Delete(opinionKey(request, stance, o.By)))
 		}
 	}
 	return err

@@ -45,7 +45,7 @@ func (r *keyring) withTerms(k voteKey) (voteKey, error) {
 	}
 	var f termsFile
 	if err == nil && wire.DecodeVersion(p, keyFileVersion, &f) == nil {
-		// Terms only improve, and an earlier version may have written better ones into the key's file.
+		// Terms only improve. Release 0.1.0 wrote better ones into the key's file, and both files stay as it left them.
 		k.made = ledger.Time(max(f.Made, ledger.Millis(k.made)))
 		if f.From == "" {
 			k.from = ""

@@ -2,13 +2,12 @@ package member
 
 import (
 	"bytes"
-	"errors"
 
 	"holdfast/internal/ident"
 )
 
 // pendingBucket lists the requests without a certified release. There is a limit to these, while the others
-// are kept for ever. It is worked out anew at every start, since an earlier version does not keep it.
+// are kept for ever.
 const pendingBucket = "pending" // request CID -> charter of this member's consent to a release of it, if any
 
 // pending returns the requests without a certified release.
@@ -47,16 +46,9 @@ func (x index) hasConsent(request, charter ident.CID) bool {
 	return bytes.Equal(x.get(pendingBucket, request.Bytes()), charter.Bytes())
 }
 
-// completePending brings the list in line with the requests and releases.
-func (x index) completePending() error {
-	listed, err := x.pending()
-	for _, id := range listed {
-		if x.get(casesBucket, id.Bytes()) == nil {
-			err = errors.Join(err, x.bucket(pendingBucket).Delete(id.Bytes()))
-		}
-	}
-	err = errors.Join(err, x.bucket(casesBucket).ForEach(func(k, _ []byte) error { return x.notePending(k) }))
-	if k, _ := x.bucket(pendingBucket).Cursor().First(); err != nil || k == nil {
+// fillPending makes the list for a vault that a release before 0.3.0 has stored.
+func (x index) fillPending() error {
+	if err := x.bucket(casesBucket).ForEach(func(k, _ []byte) error { return x.notePending(k) }); err != nil {
 		return err
 	}
 	return x.eachRelease(func(_ ident.CID, r releaseRecord) error { return x.notePendingConsent(r) })

@@ -174,7 +174,7 @@ func (s *Store) resume(clean bool) error {
 	return nil
 }
 
-// complete makes the buckets that vaults of an earlier version do not have.
+// complete adds to each vault what an earlier version has not stored.
 func complete(tx *bolt.Tx) error {
 	var vaults [][]byte
 	err := tx.ForEach(func(name []byte, _ *bolt.Bucket) error {
@@ -184,16 +184,30 @@ func complete(tx *bolt.Tx) error {
 		return nil
 	})
 	for _, name := range vaults {
-		b := tx.Bucket(name)
-		for _, bucket := range bucketNames() {
-			_, made := b.CreateBucketIfNotExists([]byte(bucket))
-			err = errors.Join(err, made)
-		}
 		if err == nil {
-			err = errors.Join(completeUndoing(b), index{b: b}.completePending(), index{b: b}.completeAmended(), index{b: b}.passClosed())
+			err = completeVault(tx.Bucket(name))
 		}
 	}
 	return err
+}
+
+// completeVault makes the buckets that a vault lacks, and fills them from its other records.
+func completeVault(b *bolt.Bucket) error {
+	x, lacksPending := index{b: b}, b.Bucket([]byte(pendingBucket)) == nil
+	for _, bucket := range bucketNames() {
+		if _, err := b.CreateBucketIfNotExists([]byte(bucket)); err != nil {
+			return err
+		}
+	}
+	if err := completeUndoing(b); err != nil {
+		return err
+	}
+	if lacksPending {
+		if err := x.fillPending(); err != nil {
+			return err
+		}
+	}
+	return x.passClosed()
 }
 
 func (s *Store) load() error {
