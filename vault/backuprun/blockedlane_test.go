@@ -5,6 +5,7 @@ package backuprun
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/internal/dev/effort"
@@ -92,15 +93,75 @@ func TestLiarKeepsNoRefusedDraftAlive(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := newInterrupted(t)
-			s := m.begin(t)
-			signed, _ := m.prepareEntry(t, s, "one")
-			spoilDraft(t, s, signed)
-			m.backupWith(t, s.Replica.Charter().Members[0], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
-				return refusesVotes{truth, refusal(ledger.Millis(s.Replica.Options.Now()))}
-			})
+			for range 8 {
+				if dropsDraftBesideLiar(t, refusal) {
+					return
+				}
+			}
+			t.Error("the draft is only given up while the liar is not heard")
 		})
 	}
+}
+
+// refusesFirst is a liar whose refusal lets the others answer.
+type refusesFirst struct {
+	refusesVotes
+	answered func()
+}
+
+func (r refusesFirst) Propose(context.Context, ident.CID, ident.Signed, ident.Signed, []byte) (ident.Signed, error) {
+	defer r.answered()
+	return ident.Signed{}, r.refusal
+}
+
+// votesLate is an honest member that judges no proposal before its turn has come.
+type votesLate struct {
+	*ledgerrpc.Member
+	turn context.Context
+}
+
+func (v votesLate) Propose(ctx context.Context, vault ident.CID, proposal, entry ident.Signed, body []byte) (ident.Signed, error) {
+	select {
+	case <-v.turn.Done():
+		return v.Member.Propose(ctx, vault, proposal, entry, body)
+	case <-ctx.Done():
+		return ident.Signed{}, ctx.Err()
+	}
+}
+
+// dropsDraftBesideLiar makes a backup after a spoilt draft, with a liar who answers before the others. It reports whether
+// his refusal was among those for which the draft was given up. A run without it shows nothing: two honest refusals end
+// an attempt, and they can still overtake his inside the writer.
+func dropsDraftBesideLiar(t *testing.T, refusal func(now int64) error) bool {
+	t.Helper()
+	m := newInterrupted(t)
+	s := m.begin(t)
+	signed, _ := m.prepareEntry(t, s, "one")
+	spoilDraft(t, s, signed)
+	members := s.Replica.Charter().Members
+	var heard atomic.Bool
+	m.opts.Warn = func(text string) {
+		t.Log("warning:", text)
+		if strings.Contains(text, replica.ErrGivenUp.Error()) && strings.Contains(text, members[0].Name+": ") {
+			heard.Store(true)
+		}
+	}
+	s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
+	must(t, err)
+	defer s.Close()
+	turn, answered := context.WithCancel(t.Context())
+	defer answered()
+	m.meetsWith(t, s, members, func(i int, truth *ledgerrpc.Member) everythingOf {
+		if i == 0 {
+			return refusesFirst{refusesVotes{truth, refusal(ledger.Millis(s.Replica.Options.Now()))}, answered}
+		}
+		return votesLate{truth, turn}
+	})
+	_, err = s.Begin(t.Context())
+	must(t, err)
+	_, err = Run(t.Context(), s, Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"})
+	must(t, err)
+	return heard.Load()
 }
 
 // Two members repeat their votes, one refuses for good, and one is gone.
