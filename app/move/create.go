@@ -8,13 +8,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/app/invite"
 	"holdfast/app/setup"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/recovery/paper"
 	"holdfast/vault"
-	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 	"holdfast/vault/oldvault"
 )
@@ -27,18 +25,6 @@ func Rules(old ledger.Charter) vault.CreateOptions {
 		Retention: t.Retention, Cooling: t.Cooling, Trash: t.Trash, Expiry: old.Expiry,
 		StrictHolds: time.Duration(old.StrictHolds) * time.Second, Rights: ledger.Full,
 	}
-}
-
-// Guardians returns those guardians of an old vault whose public files this machine has noted, and the names of the others.
-func (m *Move) Guardians(old ledger.Charter) (known []guardian.Public, unknown []string) {
-	for _, g := range old.Guardians {
-		if p, err := (invite.Machine{Home: m.Home}).Public(g.Name, g.Key); err == nil {
-			known = append(known, p)
-		} else {
-			unknown = append(unknown, g.Name)
-		}
-	}
-	return known, unknown
 }
 
 // Target returns what this machine calls the new vault.

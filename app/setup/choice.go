@@ -73,10 +73,12 @@ func (p *Plan) CheckEnough() error {
 		}
 	}
 	count, why := len(p.Chosen), TooFewOperators
+	isPossible := count >= 2
+	isAllowed := isPossible && p.AllowFew
 	switch {
-	case count >= EnoughOperators, p.AllowFew && count >= 2:
+	case count >= EnoughOperators, isAllowed:
 		return nil
-	case count >= 2:
+	case isPossible:
 		why = FewOperators
 	}
 	return refuse(why, fmt.Errorf("no vault was created: it needs %d operators, and would have %d", EnoughOperators, count))
@@ -91,7 +93,8 @@ func (p *Plan) Missed(wanted []Operator) (missed []Operator) {
 	for _, op := range p.Offer.Operators {
 		refused := op.Obstacle == "" && !slices.ContainsFunc(wanted, func(w Operator) bool { return w.Key == op.Key })
 		isSucceeded := op.Silent() && slices.ContainsFunc(p.Chosen, func(c Operator) bool { return c.Name == op.Name })
-		if !refused && !isSucceeded && !p.IsChosen(op) && op.Obstacle != holders.Draining {
+		isUnneeded := refused || isSucceeded || op.Obstacle == holders.Draining
+		if !isUnneeded && !p.IsChosen(op) {
 			missed = append(missed, op)
 		}
 	}

@@ -12,6 +12,12 @@ type Event interface{ event() }
 // KitSetAside says that an earlier run's kit opens no vault, and has a new name.
 type KitSetAside struct{ File string }
 
+// LostUnknown says that the vault has not told what the lost machines did.
+type LostUnknown struct{ Err error }
+
+// LostNotNoted says that the record of the lost machines cannot be written.
+type LostNotNoted struct{ Err error }
+
 // RoutesInJobs says that each job names its own routes.
 type RoutesInJobs struct{}
 
@@ -72,6 +78,8 @@ type DumpFailed struct {
 type SmallChunksUnused struct{ Jobs []string }
 
 func (KitSetAside) event()       {}
+func (LostUnknown) event()       {}
+func (LostNotNoted) event()      {}
 func (RoutesInJobs) event()      {}
 func (RoutesMissing) event()     {}
 func (RoutesPresent) event()     {}

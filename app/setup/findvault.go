@@ -77,16 +77,21 @@ func (p *Plan) useProfile(names []string, sel Selection) error {
 	}
 	if k := p.Words; k != nil {
 		namesOther := k.Vault.Defined() && k.Vault != profile.Vault
-		if k.Entropy.OwnerKey().Public() != first.Owner || namesOther {
+		hasOtherWords := k.Entropy.OwnerKey().Public() != first.Owner
+		if hasOtherWords || namesOther {
 			return refuse(OtherKit, fmt.Errorf("this is not the kit of vault %s", name))
 		}
 	}
 	g, err := ledger.ReadGrant(profile.Grant)
 	p.Start, p.Name = StartExisting, name
-	if err != nil || g.Rights.CanAppend() || sel.Moving {
+	if err != nil {
 		return err
 	}
-	if p.Start, p.WasReader = StartKit, true; p.Words == nil {
+	if takesBackups := g.Rights.CanAppend() || sel.Moving; takesBackups {
+		return nil
+	}
+	p.Start, p.WasReader = StartKit, true
+	if p.Words == nil {
 		return refuse(OnlyReads, fmt.Errorf("this machine may only read vault %s, as after a recovery", name))
 	}
 	return nil
@@ -103,7 +108,8 @@ func (p *Plan) useUnfinished(ctx context.Context, o local.Options) (err error) {
 	if p.First, found, err = FindCharter(ctx, *p.Written.Kit, p.Addrs, o); err != nil {
 		return refuse(Unfinished, err)
 	}
-	if p.Start = StartNew; found {
+	p.Start = StartNew
+	if found {
 		p.Start, p.Words, p.Name = StartUnfinished, p.Written.Kit, p.Written.Kit.Name
 	}
 	return nil

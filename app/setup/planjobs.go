@@ -2,8 +2,10 @@ package setup
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
+	"holdfast/internal/notify"
 	"holdfast/recovery/resume"
 	"holdfast/vault/jobs"
 )
@@ -20,7 +22,8 @@ func (p *Plan) JobsOfVault() []jobs.Job {
 func (p *Plan) FindJobs() (err error) {
 	var rest []string
 	p.JobNames, rest = Split(p.JobsOfVault(), p.Sources.Paths)
-	if p.StartOver || p.Recalls && len(p.Sources.Paths) == 0 {
+	takesAllJobs := p.Recalls && len(p.Sources.Paths) == 0
+	if p.StartOver || takesAllJobs {
 		p.JobNames = nil
 		for _, j := range p.JobsOfVault() {
 			p.JobNames = append(p.JobNames, j.Name)
@@ -34,14 +37,53 @@ func (p *Plan) FindJobs() (err error) {
 	return err
 }
 
+// RereadJobs reads holdfast.toml anew, and finds the jobs in it.
+func (p *Plan) RereadJobs() (err error) {
+	if p.Draft, err = jobs.OpenDraft(p.Draft.File); err != nil {
+		return refuse(BadConfig, err)
+	}
+	return p.FindJobs()
+}
+
+// OwnJobs returns the jobs of JobNames.
+func (p *Plan) OwnJobs() ([]jobs.Job, error) {
+	all, err := p.Draft.Select(p.JobNames...)
+	if err != nil || len(p.JobNames) == 0 { // without names, Select has returned the jobs of other vaults
+		return nil, err
+	}
+	return all, nil
+}
+
 // NeedsJob reports whether any path lacks a job.
 func (p *Plan) NeedsJob() bool { return len(p.Unlisted.Paths) > 0 }
 
 // JobsNotify reports whether each path has a job with routes of its own.
 func (p *Plan) JobsNotify() bool {
-	return len(p.JobNames) > 0 && !p.NeedsJob() && !slices.ContainsFunc(p.Draft.Jobs, func(j jobs.Job) bool {
-		return slices.Contains(p.JobNames, j.Name) && !j.NotifyConfig().HasRoute()
-	})
+	hasAllJobs := len(p.JobNames) > 0 && !p.NeedsJob()
+	lacksRoute := func(j jobs.Job) bool { return slices.Contains(p.JobNames, j.Name) && !j.NotifyConfig().HasRoute() }
+	return hasAllJobs && !slices.ContainsFunc(p.Draft.Jobs, lacksRoute)
+}
+
+// CheckAdditions finds out early whether holdfast.toml can take the routes and the job that the request asks for.
+func (r Run) CheckAdditions() (err error) {
+	d := r.Draft
+	have := r.Commands.Routes(d.Notify.Config())
+	isNew := func(wanted notify.Route) bool {
+		return !slices.ContainsFunc(have, func(route notify.Route) bool { return route.Name == wanted.Name })
+	}
+	switch {
+	case len(have) > 0 && slices.ContainsFunc(r.Commands.Routes(r.Tell), isNew):
+		return refuse(OtherRoutes, fmt.Errorf("%s says already who is told", d.File))
+	case len(have) == 0 && r.Tell.HasRoute():
+		d, err = d.WithNotify(r.Tell)
+	}
+	if err == nil && r.NeedsJob() {
+		_, err = d.WithJob(r.NewJob())
+	}
+	if err != nil {
+		return refuse(BadConfig, err)
+	}
+	return nil
 }
 
 // jobBase is what all new jobs have in common.
@@ -66,7 +108,8 @@ func (p *Plan) NewJob() jobs.NewJob {
 
 func (p *Plan) nameTaken(name string) bool {
 	old, known := jobs.OpenBook(p.Home.Dir).State(name, p.Now())
-	return known && !old.IsFrom(p.Draft.File) || slices.ContainsFunc(p.Draft.Jobs, func(j jobs.Job) bool { return j.Name == name })
+	isOfOtherFile := known && !old.IsFrom(p.Draft.File)
+	return isOfOtherFile || slices.ContainsFunc(p.Draft.Jobs, func(j jobs.Job) bool { return j.Name == name })
 }
 
 func (p *Plan) addJobName(name string) {
@@ -95,7 +138,8 @@ func (p *Plan) changeFor(j jobs.Job) (change Change, reschedules bool) {
 			change.IgnoreFile = &p.IgnoreFile
 		}
 	}
-	if reschedules = p.Given.Schedule && !isSchedule(p.Schedule, j.Schedule); reschedules {
+	reschedules = p.Given.Schedule && !isSchedule(p.Schedule, j.Schedule)
+	if reschedules {
 		change.Schedule = p.Schedule
 	}
 	return change, reschedules
@@ -104,5 +148,7 @@ func (p *Plan) changeFor(j jobs.Job) (change Change, reschedules bool) {
 // HasBackedUp reports whether a job has succeeded in this vault and not failed since, so that setup need not run it.
 func (p *Plan) HasBackedUp(job string, state jobs.State) bool {
 	hasSucceeded := !state.Succeeded.IsZero() && state.Error == "" && state.Vault == p.ID.String()
-	return hasSucceeded && p.Start == StartExisting && !p.Carried && !slices.Contains(p.Resumed, job)
+	hadVault := p.Start == StartExisting && !p.Carried
+	isResumedNow := slices.Contains(p.Resumed, job)
+	return hasSucceeded && hadVault && !isResumedNow
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"holdfast/bucket/accesskeys"
+	"holdfast/health/situation"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
@@ -20,6 +21,45 @@ import (
 
 // ErrVaultLives refuses to start over on a machine that has a vault which does not depend on the dead disks.
 var ErrVaultLives = errors.New("is kept on other machines too, and may still work")
+
+// SalvageableError refuses to give up a store whose backups a recovery may still read.
+type SalvageableError struct{ Store situation.Store }
+
+func (e SalvageableError) Error() string {
+	return "nothing was given up, because the backups may still be readable: " + e.Store.Cause()
+}
+
+// FindDead finds the store that StartOver gives up. There is none if an earlier run has done that. Paths are those of
+// the request's Store, and oldRef chooses among the machine's vaults.
+//
+// SPEC: Only `--start-over` gives a store up; `--yes` never does.
+func (p *Plan) FindDead(paths []string, oldRef string) error {
+	l, err := seats.Load(p.Home.Dir)
+	switch {
+	case errors.Is(err, seats.ErrNone):
+		return nil
+	case err != nil:
+		return err
+	case areWorking(l, paths): // as when the command is repeated
+		return nil
+	}
+	if store := situation.OfProfile(p.Home, oldRef); !store.Readable() && store.Salvageable() != nil {
+		return SalvageableError{store}
+	}
+	if err := CheckStartOver(p.Home, l); err != nil {
+		return refuse(StoreLives, fmt.Errorf("nothing was given up: %w", err))
+	}
+	p.Dead = l
+	return nil
+}
+
+// areWorking reports whether some paths name only working folders of a store.
+func areWorking(l seats.Layout, paths []string) bool {
+	return !slices.ContainsFunc(paths, func(path string) bool {
+		f, known := ownstore.FolderAt(l, path)
+		return !known || ownstore.CheckFolder(l, f) != nil
+	})
+}
 
 // CheckStartOver returns nil if nothing can be read from a home's store, nor from any of its vaults.
 func CheckStartOver(h local.Home, l seats.Layout) error {

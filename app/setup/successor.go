@@ -22,9 +22,12 @@ func (s Successor) Book() resume.Book { return resume.Book{Home: s.Home, Vault: 
 // recovered machine may have replaced any, and a further machine has replaced none.
 func (s Successor) LikelyLost(all []settings.Machine) []settings.Machine {
 	likely := slices.DeleteFunc(slices.Clone(all), func(m settings.Machine) bool {
-		return m.Host != s.Host && !slices.Contains(s.Revoked, m.Device) && !resume.BackedUp(m, s.Sources.Paths)
+		isAlike := m.Host == s.Host || resume.BackedUp(m, s.Sources.Paths)
+		return !isAlike && !slices.Contains(s.Revoked, m.Device)
 	})
-	isRecovered := s.WasReader || s.Carried || len(s.Store) > 0 || len(s.Sources.Paths) == 0 || s.answersAboutLost() || !s.AsOf.IsZero()
+	hasOldData := s.WasReader || s.Carried || len(s.Store) > 0
+	asksForLost := len(s.Sources.Paths) == 0 || s.answersAboutLost() || !s.AsOf.IsZero()
+	isRecovered := hasOldData || asksForLost
 	if len(likely) == 0 && isRecovered {
 		return all
 	}
@@ -49,11 +52,12 @@ func (s Successor) ApplyFlags(r *resume.Record) {
 			return !slices.ContainsFunc(likely, func(m settings.Machine) bool { return m.Device == l.Device })
 		})
 	}
+	replacesOnlyOne := s.TakeOver && len(r.Machines) == 1
 	for i := range r.Machines {
 		l := &r.Machines[i]
 		l.MoveTo(s.Sources.Paths)
 		l.Revoked = l.Revoked || slices.Contains(s.Revoked, l.Device)
-		l.Replaced = l.Replaced || s.TakeOver && len(r.Machines) == 1
+		l.Replaced = l.Replaced || replacesOnlyOne
 		for _, j := range s.JobsOfVault() {
 			if id := resume.ScheduleID(j.Name); slices.Contains(s.Decline, id) {
 				l.Done = resume.Union(l.Done, []string{id})
@@ -61,7 +65,8 @@ func (s Successor) ApplyFlags(r *resume.Record) {
 		}
 		for _, item := range resume.ItemsOf(l.Settings) {
 			isDeclined := slices.Contains(s.Decline, item.ID) || slices.Contains(s.Decline, DeclineAll)
-			if isDeclined || item.ID == resume.Routes && s.NoNotify {
+			isUnwantedRoute := item.ID == resume.Routes && s.NoNotify
+			if isDeclined || isUnwantedRoute {
 				l.Done = resume.Union(l.Done, []string{item.ID})
 			}
 		}
@@ -122,9 +127,10 @@ func (s Successor) HandOn(target string) error {
 		return nil
 	}
 	record, _ := s.Book().Load() // the command has reported that
+	replacesAll := s.WasReader || len(s.Store) > 0
 	var replaced []settings.Machine
 	for _, l := range record.Machines {
-		if l.IsGone() || s.WasReader || len(s.Store) > 0 {
+		if l.IsGone() || replacesAll {
 			replaced = append(replaced, l.Machine)
 		}
 	}
@@ -142,7 +148,8 @@ func (s Successor) groupAsBefore(j jobs.NewJob) (all []jobs.NewJob) {
 		for _, old := range namesakesFirst(l.Jobs, j.Name) {
 			isOld := func(path string) bool { return slices.Contains(old.Paths(), path) }
 			part := j
-			if part.Paths = slices.DeleteFunc(slices.Clone(j.Paths), func(path string) bool { return !isOld(path) }); len(part.Paths) > 0 {
+			part.Paths = slices.DeleteFunc(slices.Clone(j.Paths), func(path string) bool { return !isOld(path) })
+			if len(part.Paths) > 0 {
 				part.Name, j.Paths = freeName(old.Name, isTaken), slices.DeleteFunc(slices.Clone(j.Paths), isOld)
 				all = append(all, part)
 			}

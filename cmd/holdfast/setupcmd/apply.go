@@ -25,19 +25,22 @@ import (
 // This file holds what a setup.Run needs of the command: the work of other commands, and the words for its events.
 
 func (s *session) applying() setup.Run {
-	return setup.Run{Plan: &s.plan, Commands: commands{s}, Show: narrator{s}.show, Watched: !s.JSON && !s.Quiet}
+	return setup.Run{Plan: s.plan, Commands: commands{s, s.plan}, Show: narrator{s, s.plan}.show, Watched: !s.JSON && !s.Quiet}
 }
 
 // commands implements setup.Commands.
-type commands struct{ *session }
+type commands struct {
+	session *session
+	plan    *setup.Plan // the session's
+}
 
 // Enrol is holdfast vault join.
 func (s commands) Enrol(ctx context.Context) error {
-	got, err := access.KitPointer(s.App).Claim(ctx, s.plan.Home, devices.ClaimOptions{
-		Kit: *s.plan.Words, Name: s.plan.Name, Bootstrap: s.plan.Addrs, Device: cli.Hostname(), Rights: ledger.Full, Enrol: true, Resume: true, Options: s.Options(),
+	got, err := access.KitPointer(s.session.App).Claim(ctx, s.plan.Home, devices.ClaimOptions{
+		Kit: *s.plan.Words, Name: s.plan.Name, Bootstrap: s.plan.Addrs, Device: cli.Hostname(), Rights: ledger.Full, Enrol: true, Resume: true, Options: s.session.Options(),
 	})
 	if err == nil {
-		vaultcmd.NoteKit(ctx, s.App, s.plan.Home, *s.plan.Words, got.Charter)
+		vaultcmd.NoteKit(ctx, s.session.App, s.plan.Home, *s.plan.Words, got.Charter)
 	}
 	if errors.Is(err, poll.ErrNoQuorum) && s.plan.Start == setup.StartKit && !s.plan.WasReader && len(s.plan.Store) == 0 {
 		return exit.WithHint(err, exit.Explain(err).Exit, "run the same command again when more nodes answer; "+
@@ -53,14 +56,14 @@ func (s commands) Routes(c notify.Config) []notify.Route {
 
 // SendTest is holdfast config check --notify.
 func (s commands) SendTest(ctx context.Context, routes []notify.Route) error {
-	return unattended.SendTest(ctx, s.part(), routes, unattended.TestMessage(s.plan.ID.String(), ""))
+	return unattended.SendTest(ctx, s.session.part(), routes, unattended.TestMessage(s.plan.ID.String(), ""))
 }
 
 // ChangeJob is holdfast config change.
 func (s commands) ChangeJob(ctx context.Context, j jobs.Job, change setup.Change) error {
-	a := s.part()
+	a := s.session.part()
 	a.Vault = "" // the job names its own
-	timers := unattended.Flags{Scheduler: s.timers.Scheduler, User: s.timers.User, Wait: unattended.NetworkWait}
+	timers := unattended.Flags{Scheduler: s.session.timers.Scheduler, User: s.session.timers.User, Wait: unattended.NetworkWait}
 	return jobcmd.Change(ctx, a, j, change, timers)
 }
 
@@ -74,36 +77,43 @@ func (s commands) TryDump(ctx context.Context, server servers.Server) (servers.S
 }
 
 // narrator words the events of a setup.Run.
-type narrator struct{ *session }
+type narrator struct {
+	session *session
+	plan    *setup.Plan // the session's
+}
 
 func (s narrator) show(event setup.Event) {
 	switch e := event.(type) {
 	case setup.KitSetAside:
-		s.Warn("an earlier run wrote a kit for a vault that %s; that kit is now %s", s.ErrWords("no operator knows", "was never made"), e.File)
+		s.session.Warn("an earlier run wrote a kit for a vault that %s; that kit is now %s", s.session.ErrWords("no operator knows", "was never made"), e.File)
+	case setup.LostUnknown:
+		s.session.failed(resumeStepName, "What the lost machine did is NOT known", e.Err)
+	case setup.LostNotNoted:
+		s.session.failed(resumeStepName, "What the lost machine did is NOT noted", e.Err)
 	case setup.RoutesInJobs:
-		s.step("notify", statePresent, "The job says who is told of failures.")
+		s.session.step("notify", statePresent, "The job says who is told of failures.")
 	case setup.RoutesMissing:
-		s.step("notify", stateSkipped, "No one will be told when a backup fails, or when a deletion is requested.")
-		s.todo("notify", "To be told of failures, run setup again with --mail ADDRESS or --webhook URL.")
+		s.session.step("notify", stateSkipped, "No one will be told when a backup fails, or when a deletion is requested.")
+		s.session.todo("notify", "To be told of failures, run setup again with --mail ADDRESS or --webhook URL.")
 	case setup.RoutesPresent:
-		s.step("notify", statePresent, "Failures are to be reported by %s.", labelsOf(e.Routes))
+		s.session.step("notify", statePresent, "Failures are to be reported by %s.", labelsOf(e.Routes))
 	case setup.RoutesTested:
-		s.step("notify", stateDone, "A test message was sent by %s. Check that it has arrived.", labelsOf(e.Routes))
+		s.session.step("notify", stateDone, "A test message was sent by %s. Check that it has arrived.", labelsOf(e.Routes))
 	case setup.RoutesFailed:
 		s.routesFailed(e)
 	case setup.JobKept:
-		s.step("job", statePresent, "Job %s stays as it is in %s.", e.Job, s.plan.Draft.File)
+		s.session.step("job", statePresent, "Job %s stays as it is in %s.", e.Job, s.plan.Draft.File)
 	case setup.JobChanged:
-		s.step("job", stateDone, "Job %s now %s.", e.Job, strings.Join(effectsOf(e), ", and "))
+		s.session.step("job", stateDone, "Job %s now %s.", e.Job, strings.Join(effectsOf(e), ", and "))
 	case setup.JobNotChanged:
-		s.failed("job", "Job "+e.Job+" is NOT changed", e.Err)
+		s.session.failed("job", "Job "+e.Job+" is NOT changed", e.Err)
 	case setup.JobAdded:
 		s.jobAdded(e.Job)
 	case setup.DumpPresent:
-		s.step("dump", statePresent, "Job %s stores a dump of %s.", e.Job, e.Server.Product)
+		s.session.step("dump", statePresent, "Job %s stores a dump of %s.", e.Job, e.Server.Product)
 	case setup.DumpAdded:
-		s.step("dump", stateDone, "Job %s stores a dump of %s as %s.", e.Job.Name, e.Server.Product, e.Job.StdinName)
-		s.say("The dump leaves out %s.", e.Server.Lacks())
+		s.session.step("dump", stateDone, "Job %s stores a dump of %s as %s.", e.Job.Name, e.Server.Product, e.Job.StdinName)
+		s.session.say("The dump leaves out %s.", e.Server.Lacks())
 	case setup.DumpFailed:
 		s.dumpFailed(e.Server, e.Err)
 	case setup.SmallChunksUnused:
@@ -112,12 +122,12 @@ func (s narrator) show(event setup.Event) {
 }
 
 func (s narrator) routesFailed(e setup.RoutesFailed) {
-	s.failed("notify", "The test message has failed, so no one may be told when a backup fails", e.Err)
+	s.session.failed("notify", "The test message has failed, so no one may be told when a backup fails", e.Err)
 	if e.Config.Exec != "" && !s.plan.NoSchedule {
-		s.say("The command ran as a timer will run it, without this shell's own variables.")
+		s.session.say("The command ran as a timer will run it, without this shell's own variables.")
 	}
 	if !e.IsNew {
-		s.todo("test_notify", "Repeat the test message with:", s.command("config", "check", "--notify"))
+		s.session.todo("test_notify", "Repeat the test message with:", s.session.command("config", "check", "--notify"))
 	}
 }
 
@@ -138,28 +148,28 @@ func (s narrator) jobAdded(j jobs.NewJob) {
 	past, _ := longpast.Stated(s.plan.Charter)
 	switch {
 	case j.Keep == (jobs.Keep{}):
-		s.step("job", stateDone, "Job %s keeps every snapshot: this machine cannot thin out this vault unattended.", j.Name)
+		s.session.step("job", stateDone, "Job %s keeps every snapshot: this machine cannot thin out this vault unattended.", j.Name)
 	case past.Monthly >= j.Keep.Monthly: // the long past decides for how long
-		s.step("job", stateDone, "Job %s keeps every snapshot for %d days, and then one a month.", j.Name, j.Keep.Days)
+		s.session.step("job", stateDone, "Job %s keeps every snapshot for %d days, and then one a month.", j.Name, j.Keep.Days)
 	default:
-		s.step("job", stateDone, "Job %s keeps every snapshot for %d days, and one a month for %d months.", j.Name, j.Keep.Days, j.Keep.Monthly)
+		s.session.step("job", stateDone, "Job %s keeps every snapshot for %d days, and one a month for %d months.", j.Name, j.Keep.Days, j.Keep.Monthly)
 	}
 }
 
 func (s narrator) dumpFailed(server servers.Server, err error) {
-	s.failed("dump", server.Product+" in "+server.Dir+" is NOT backed up safely, because its dump has failed", err)
+	s.session.failed("dump", server.Product+" in "+server.Dir+" is NOT backed up safely, because its dump has failed", err)
 	if server.Obstacle == nil {
-		s.say("The dump was tried as a timer will run it, without this shell's own variables. A password belongs in %s.", server.LoginFile)
+		s.session.say("The dump was tried as a timer will run it, without this shell's own variables. A password belongs in %s.", server.LoginFile)
 	}
-	s.todo("dump", "Or write a job for "+server.Product+" from a recipe of the manual, or run setup with --no-dumps.")
+	s.session.todo("dump", "Or write a job for "+server.Product+" from a recipe of the manual, or run setup with --no-dumps.")
 }
 
 func (s narrator) offerSmallChunks(names []string) {
-	if s.summarizes { // the summary has offered them
+	if s.session.summarizes { // the summary has offered them
 		return
 	}
-	s.say("Setup has found a database. %s To turn them on, run:", setup.SmallChunksOffer)
+	s.session.say("Setup has found a database. %s To turn them on, run:", setup.SmallChunksOffer)
 	for _, name := range names {
-		s.line("  %s", s.command("config", "change", name, "--"+setup.SmallChunksKey))
+		s.session.line("  %s", s.session.command("config", "change", name, "--"+setup.SmallChunksKey))
 	}
 }

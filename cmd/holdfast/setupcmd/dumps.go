@@ -15,13 +15,13 @@ func (s *installer) settleDumps(ctx context.Context) (err error) {
 		if _, present := server.In(s.plan.JobsOfVault()); present || err != nil {
 			return false
 		}
-		s.say("\n%s is running in %s. A copy of its files may not start, so it needs a job that stores a dump.", server.Product, server.Dir)
+		s.session.say("\n%s is running in %s. A copy of its files may not start, so it needs a job that stores a dump.", server.Product, server.Dir)
 		if server.Command != nil {
-			s.line("  %s", strings.Join(server.Command, " "))
+			s.session.line("  %s", strings.Join(server.Command, " "))
 		}
 		wanted := !s.plan.NoDumps
-		if s.asks(wanted && !s.plan.OnStore()) {
-			wanted, err = s.confirm(ctx, "Try that, and add the job?")
+		if s.session.asks(wanted && !s.plan.OnStore()) {
+			wanted, err = s.session.confirm(ctx, "Try that, and add the job?")
 		}
 		return !wanted
 	})
@@ -40,9 +40,9 @@ func (s *installer) nameOtherServers() {
 		}
 		verdict := server.Product + " is running " + place + ", and is NOT backed up: no job stores a dump of it."
 		if server.Command == nil {
-			s.todo("dump", verdict+` To add one, see "Back up a database" in the manual.`)
+			s.session.todo("dump", verdict+` To add one, see "Back up a database" in the manual.`)
 		} else {
-			s.todo("dump", verdict+" To add one, run:", s.command("setup", shell.Quote(server.Dir)))
+			s.session.todo("dump", verdict+" To add one, run:", s.session.command("setup", shell.Quote(server.Dir)))
 		}
 	}
 }

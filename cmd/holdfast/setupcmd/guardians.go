@@ -165,7 +165,7 @@ func (s *installer) tellGuardians(ctx context.Context) {
 		first, _ := p.FirstCharter()
 		people = guarding.Serving(first)
 	}
-	if untold := guarding.Appointed(ctx, s.App, s.plan.Name, people); len(untold) < len(people) && s.plan.Start != setup.StartExisting {
-		s.todo("tell_guardians", "Ask each invited guardian to run holdfast guardian requests once. It finds the vault; their cards are only a fallback.")
+	if untold := guarding.Appointed(ctx, s.session.App, s.plan.Name, people); len(untold) < len(people) && s.plan.Start != setup.StartExisting {
+		s.session.todo("tell_guardians", "Ask each invited guardian to run holdfast guardian requests once. It finds the vault; their cards are only a fallback.")
 	}
 }

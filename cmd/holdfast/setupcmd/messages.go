@@ -120,9 +120,9 @@ type todoJSON struct {
 
 func (s *installer) planMessage() planMessage {
 	m := planMessage{
-		DryRun: s.timers.Dry, Start: s.plan.Start, Name: s.plan.Name, Paths: s.plan.Sources.Paths, Exclude: prose.ListOf(s.plan.Sources.Exclude),
-		Config: s.plan.Draft.File, Jobs: prose.ListOf(s.plan.JobNames), Scheduler: string(s.timers.Scheduler),
-		Notifies: s.plan.Tell.HasRoute() || s.plan.Draft.Notify.Config().HasRoute() || s.plan.JobsNotify(), Questions: s.openQuestions(),
+		DryRun: s.session.timers.Dry, Start: s.plan.Start, Name: s.plan.Name, Paths: s.plan.Sources.Paths, Exclude: prose.ListOf(s.plan.Sources.Exclude),
+		Config: s.plan.Draft.File, Jobs: prose.ListOf(s.plan.JobNames), Scheduler: string(s.session.timers.Scheduler),
+		Notifies: s.plan.Tell.HasRoute() || s.plan.Draft.Notify.Config().HasRoute() || s.plan.JobsNotify(), Questions: s.session.openQuestions(),
 	}
 	if s.plan.NeedsJob() {
 		j := s.plan.NewJob()
@@ -135,9 +135,10 @@ func (s *installer) planMessage() planMessage {
 		m.OldMachines = append(m.OldMachines, machineJSON{d.Grant.Name, d.Grant.Device.String(), cli.TimeIfSet(d.Last)})
 	}
 	if s.plan.Start == setup.StartNew {
-		m.NewVault = s.vaultJSON()
+		m.NewVault = s.session.vaultJSON()
 	}
-	if m.Store = s.storeJSON(); s.plan.Own.New {
+	m.Store = s.session.storeJSON()
+	if s.plan.Own.New {
 		m.Promise = thisstore.PromiseOf(s.plan.Own.Layout, nil)
 	}
 	return m

@@ -41,7 +41,8 @@ type moveFlags struct {
 
 // mover is one run of vault move. The session puts setup's questions about the new vault.
 type mover struct {
-	*session
+	session *session
+	plan    *setup.Plan // the session's
 	moveFlags
 	move  *move.Move
 	shown string // the strict holds and locks that were listed last
@@ -58,6 +59,8 @@ type mover struct {
 	unsaved     bool           // one of them has failed
 	wasDone     bool           // before this run, which therefore has not looked at the old vault
 }
+
+func newMover(s *session) *mover { return &mover{session: s, plan: s.plan} }
 
 // errPlanned ends a dry run.
 var errPlanned = errors.New("the move is planned")
@@ -86,7 +89,8 @@ func MoveCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast vault move --dry-run\n  holdfast vault move\n  holdfast vault move --yes --leave 09b722fc --leave invoices/junk/\n" +
 			"  holdfast vault move --from-offsite /media/usb-monday --phrase-file old-kit.txt --store /mnt/new",
 		RunE: func(c *cobra.Command, _ []string) error {
-			m := &mover{session: &session{App: a, flags: f, cmd: c, plan: setup.Plan{Request: request}}, moveFlags: own}
+			m := newMover(&session{App: a, flags: f, cmd: c, plan: &setup.Plan{Request: request}})
+			m.moveFlags = own
 			return m.explain(c.Context(), m.run(c.Context()))
 		},
 	}
@@ -99,10 +103,11 @@ func MoveCommand(a *cli.App) *cobra.Command {
 // MoveAgain moves the app's vault, as holdfast vault move --again does.
 func MoveAgain(ctx context.Context, a *cli.App, yes bool) error {
 	c := cli.StandIn(ctx, "vault move")
-	m := &mover{session: &session{App: a, cmd: c}, retry: remedy.Command{"vault", "move", "--again", "--vault", a.Vault}}
-	m.defineForMove(c, &m.plan.Request) // for the defaults
+	m := newMover(&session{App: a, cmd: c, plan: &setup.Plan{}})
+	m.retry = remedy.Command{"vault", "move", "--again", "--vault", a.Vault}
+	m.session.defineForMove(c, &m.plan.Request) // for the defaults
 	m.moveFlags.define(c)
-	m.yes, m.again = yes, true
+	m.session.yes, m.again = yes, true
 	return a.Advised(c, m.explain(ctx, m.run(ctx)))
 }
 
@@ -142,7 +147,7 @@ func (m *mover) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !m.timers.Dry {
+	if !m.session.timers.Dry {
 		unlock, err := setup.Lock(ctx, m.plan.Home)
 		if errors.Is(err, local.ErrBusy) {
 			return exit.WithHint(errors.New("another move or setup is running on this machine"), exit.Busy, "wait until it has finished")
@@ -151,10 +156,10 @@ func (m *mover) run(ctx context.Context) error {
 		}
 		defer unlock()
 	}
-	if m.from.Address != "" {
+	if m.session.from.Address != "" {
 		return m.moveFromCopy(ctx, config)
 	}
-	if m.move, err = move.Find(config, m.VaultRef(), m.again); err != nil {
+	if m.move, err = move.Find(config, m.session.VaultRef(), m.again); err != nil {
 		return err
 	}
 	return m.proceed(ctx)
@@ -168,6 +173,7 @@ func (m *mover) proceed(ctx context.Context) (err error) {
 	}
 	m.hintsAbout(m.move.Old)
 	var undone []string
+	stopsShort := m.session.timers.Dry || m.noSwitch
 	switch {
 	case m.late:
 		return m.carryLate(ctx)
@@ -175,12 +181,12 @@ func (m *mover) proceed(ctx context.Context) (err error) {
 		return m.checkSameTime()
 	case m.move.Stage == move.Moved:
 		m.wasDone = true
-		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
+		defer m.session.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
 			m.plan.Name, typed.FormatTime(m.move.Switched))
-	case m.move.Stage == move.Copying && (m.timers.Dry || m.noSwitch):
+	case m.move.Stage == move.Copying && stopsShort:
 		err = m.move.Pass(ctx)
-	case m.timers.Dry:
-		m.say("The copy is complete. The same command without --dry-run finishes the switch.")
+	case m.session.timers.Dry:
+		m.session.say("The copy is complete. The same command without --dry-run finishes the switch.")
 		return nil
 	default:
 		undone, err = m.move.Finish(ctx)
@@ -193,7 +199,7 @@ func (m *mover) proceed(ctx context.Context) (err error) {
 
 // config checks the flags, and the files that they name. It asks no node.
 func (m *mover) config() (c move.Config, err error) {
-	m.beginPlan()
+	m.session.beginPlan()
 	switch {
 	case m.plan.NoGuardians && len(m.plan.Guardians) > 0:
 		return c, exit.Usagef("--guardian and --no-guardians exclude each other")
@@ -205,32 +211,32 @@ func (m *mover) config() (c move.Config, err error) {
 	}
 	c = move.Config{
 		Program: "holdfast " + cli.Version(), Review: m.review, Accept: m.accept, Lost: m.showLost,
-		BackUp: m.backUpFirst, Short: m.settleShortage, NoRoomCheck: m.from.NoRoomCheck,
-		Step: func(text string) { m.Say("%s", text) },
+		BackUp: m.backUpFirst, Short: m.settleShortage, NoRoomCheck: m.session.from.NoRoomCheck,
+		Step: func(text string) { m.session.Say("%s", text) },
 		Fetching: func(ctx context.Context, received func() int64) func() {
-			return progress.Fetching(ctx, m.App, received)
+			return progress.Fetching(ctx, m.session.App, received)
 		},
 		Carrying: func(ctx context.Context, s *vault.Session, run func(backuprun.Backup) error) error {
-			return progress.Carrying(ctx, m.App, s, run)
+			return progress.Carrying(ctx, m.session.App, s, run)
 		},
 	}
 	if err := m.readFiles(); err != nil {
 		return c, err
 	}
 	c.Home, c.Jobs = m.plan.Home, m.plan.Draft.File
-	c.Options, err = m.PromptOptions()
+	c.Options, err = m.session.PromptOptions()
 	return c, err
 }
 
 // choose adds what the flags leave behind to what earlier runs have.
 func (m *mover) choose() (err error) {
-	m.move.Choose(m.leave, m.skip)
+	m.move.Choose(m.session.leave, m.session.skip)
 	switch m.at {
 	case "":
 	case "newest":
 		m.move.BucketsAt = time.Time{}
 	default:
-		if m.move.BucketsAt, err = typed.ParsePast(m.at, m.Clock()); err != nil {
+		if m.move.BucketsAt, err = typed.ParsePast(m.at, m.session.Clock()); err != nil {
 			return exit.Usagef("--buckets-at: %w", err)
 		}
 	}
@@ -238,7 +244,7 @@ func (m *mover) choose() (err error) {
 }
 
 func (m *mover) readFiles() error {
-	files, err := jobcmd.FindJobs(m.cmd)
+	files, err := jobcmd.FindJobs(m.session.cmd)
 	if err == nil {
 		m.plan.Home, err = cli.Home()
 	}
@@ -246,15 +252,15 @@ func (m *mover) readFiles() error {
 		return err
 	}
 	if m.plan.Draft, err = jobs.OpenDraft(files.Config); err != nil {
-		return m.badConfig(err)
+		return m.session.badConfig(err)
 	}
-	if m.plan.Addrs, err = m.Addresses(m.bootstrap); err != nil {
+	if m.plan.Addrs, err = m.session.Addresses(m.session.bootstrap); err != nil {
 		return err
 	}
 	if m.plan.People, err = guarding.GuardiansOf(m.plan.Guardians); err != nil {
 		return err
 	}
-	m.plan.Pages, err = guarding.LanguageOf(m.language)
+	m.plan.Pages, err = guarding.LanguageOf(m.session.language)
 	return err
 }
 
@@ -269,7 +275,7 @@ func (m *mover) explain(ctx context.Context, err error) error {
 	case errors.Is(err, table.ErrFull) && m.move != nil && !m.isOnOwnDisks(): // the count of the room cannot tell a node's volumes apart
 		return exit.WithRemedy(err, exit.Full, largerMainVolume("ask the operators for more space", nil))
 	case errors.Is(err, errPlanned):
-		m.Say("nothing was made; next: run the same command without --dry-run")
+		m.session.Say("nothing was made; next: run the same command without --dry-run")
 		return nil
 	case ctx.Err() != nil:
 		return exit.InterruptedError{Err: exit.WithHint(ctx.Err(), exit.Interrupted, "run the same command again; it sends only what is missing")}

@@ -23,20 +23,20 @@ import (
 )
 
 func (m *mover) showLost(i move.Item) {
-	if m.JSON {
-		m.Emit(moveLostMessage{i.Kind, i.Name, prose.OneLine(i.Err.Error())})
+	if m.session.JSON {
+		m.session.Emit(moveLostMessage{i.Kind, i.Name, prose.OneLine(i.Err.Error())})
 		return
 	}
-	m.Warn("%s %s is not carried: %v", i.Kind.Singular(), i.Name, i.Err)
+	m.session.Warn("%s %s is not carried: %v", i.Kind.Singular(), i.Name, i.Err)
 }
 
 // hintsAbout keeps hints from naming the vault where commands find it anyway.
 func (m *mover) hintsAbout(id ident.CID) {
 	if usual, _ := m.plan.Home.Find(""); usual != m.plan.Name { // without a usual one the name is needed
-		m.Hints.About(m.plan.Home, m.plan.Name, id)
+		m.session.Hints.About(m.plan.Home, m.plan.Name, id)
 		return
 	}
-	m.Hints.ReachedBy(func(r *cli.VaultReach) { r.Name, r.ID = "", "" }) // a job may have named the new vault as it was called before the switch
+	m.session.Hints.ReachedBy(func(r *cli.VaultReach) { r.Name, r.ID = "", "" }) // a job may have named the new vault as it was called before the switch
 }
 
 // accept lets the person decide about a copy that may lack something.
@@ -44,7 +44,7 @@ func (m *mover) accept(ctx context.Context, r move.Result) error {
 	if m.anyway {
 		return nil
 	}
-	if m.asks(true) {
+	if m.session.asks(true) {
 		m.showResult(r)
 		return m.agree(ctx, "Switch this machine to the new vault anyway? The old one stays readable.")
 	}
@@ -80,18 +80,18 @@ func (m *mover) unproven(r move.Result) error {
 
 func (m *mover) showResult(r move.Result) {
 	if has := r.Kinds.Handled(); has == "" {
-		m.say("This run found nothing in the old vault that it could carry.")
+		m.session.say("This run found nothing in the old vault that it could carry.")
 	} else {
-		m.say("The new vault has %s. The copy was read back. The last run carried %s.", has, prose.FormatSize(r.Sent))
+		m.session.say("The new vault has %s. The copy was read back. The last run carried %s.", has, prose.FormatSize(r.Sent))
 	}
 	for _, line := range r.Kinds.Omissions() {
-		m.say("%s", line)
+		m.session.say("%s", line)
 	}
 	if r.Lost > 0 {
-		m.say("NOT CARRIED: %s; the warnings name each.", prose.Plural(int(r.Lost), "item"))
+		m.session.say("NOT CARRIED: %s; the warnings name each.", prose.Plural(int(r.Lost), "item"))
 	}
 	for _, doubt := range r.Doubts {
-		m.say("NOT PROVEN to be complete: %s.", doubt)
+		m.session.say("NOT PROVEN to be complete: %s.", doubt)
 	}
 }
 
@@ -105,7 +105,7 @@ func (m *mover) conclude(undone []string) error {
 	}
 	m.showResult(r)
 	if m.move.Stage != move.Moved {
-		m.say("This machine still uses the old vault%s. To switch, run the command without --no-switch.",
+		m.session.say("This machine still uses the old vault%s. To switch, run the command without --no-switch.",
 			prose.Mark(m.goesFirst, ", but its jobs back up into the new one, so keep both kits"))
 		if m.emitEnd(nil); !r.Proven() {
 			return m.unproven(r)
@@ -114,11 +114,11 @@ func (m *mover) conclude(undone []string) error {
 	}
 	m.warnOfOldLocks()
 	for _, advice := range move.Stranded(m.plan.Home, m.plan.Name) {
-		m.Warn("%s", advice)
+		m.session.Warn("%s", advice)
 	}
 	var todo []todoJSON
 	if m.copy == nil {
-		m.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.",
+		m.session.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.",
 			m.plan.Name, m.plan.Name)
 		m.showBehind(r.Behind)
 		todo = m.todoAfter(r, undone)
@@ -126,13 +126,13 @@ func (m *mover) conclude(undone []string) error {
 		todo = m.concludeCopy(r, undone)
 	}
 	if m.ofSetup { // it ends with a list of its own, which has the kit
-		m.forSetup = slices.Concat(m.left, todo)
+		m.forSetup = slices.Concat(m.session.left, todo)
 		m.emitEnd(nil)
 		return nil
 	}
-	todo = slices.Concat(m.papersOf(m.plan.Charter), m.left, todo)
-	m.say("\nWhat you still have to do:")
-	m.showTodo(todo)
+	todo = slices.Concat(m.session.papersOf(m.plan.Charter), m.session.left, todo)
+	m.session.say("\nWhat you still have to do:")
+	m.session.showTodo(todo)
 	if m.emitEnd(todo); len(undone) > 0 {
 		return exit.WithHint(errors.New("the vault is moved, but "+undone[0]), exit.Attention, "the list above has all that is left")
 	}
@@ -150,8 +150,8 @@ func (m *mover) warnOfOldLocks() {
 	}
 	records, _ := destination.Open(m.plan.Home, p).List() // status reports one that cannot be read
 	for _, r := range records {
-		if old, now := r.Former, m.Clock(); old.Vault == m.move.Old && old.LockedUntil.After(now) {
-			m.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: holdfast offsite run",
+		if old, now := r.Former, m.session.Clock(); old.Vault == m.move.Old && old.LockedUntil.After(now) {
+			m.session.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: holdfast offsite run",
 				r.Place(), health.Date(old.LockedUntil, now))
 		}
 	}
@@ -178,16 +178,16 @@ func (m *mover) carryLate(ctx context.Context) (err error) {
 		return exit.WithHint(errors.New("the old vault may have data that the new one lacks"), exit.Network, "remove the cause that is named above, and run the same command again")
 	}
 	if !r.Behind.Quorum && m.copy == nil {
-		m.showTodo(m.endOfOld(r))
+		m.session.showTodo(m.endOfOld(r))
 	}
 	return nil
 }
 
 func (m *mover) showBehind(b move.Behind) {
-	m.say("\nNothing was deleted. The old vault is now called %s, and these stayed in it:", m.move.OldName)
+	m.session.say("\nNothing was deleted. The old vault is now called %s, and these stayed in it:", m.move.OldName)
 	item := func(is bool, text string) {
 		if is {
-			m.line("  - %s", text)
+			m.session.line("  - %s", text)
 		}
 	}
 	item(true, "the ledger, which old receipts refer to, with its requests, news and drills; the copies have new snapshot IDs")
@@ -200,11 +200,11 @@ func (m *mover) showBehind(b move.Behind) {
 	item(len(m.move.Leave) > 0, "the strict holds and locks of "+strings.Join(m.move.Leave, ", "))
 	item(len(m.move.Skip) > 0, "the data of "+strings.Join(m.move.Skip, ", "))
 	if b.Quorum {
-		m.say("The old vault keeps its space until its data is deleted in the usual way, with its waiting times.")
+		m.session.say("The old vault keeps its space until its data is deleted in the usual way, with its waiting times.")
 	} else {
-		m.say("The old vault has no quorum, so nothing can be deleted from it, and it keeps its space on the remaining nodes.")
+		m.session.say("The old vault has no quorum, so nothing can be deleted from it, and it keeps its space on the remaining nodes.")
 	}
-	m.say("Anyone who has the old words can still read the old vault, but not the new one.")
+	m.session.say("Anyone who has the old words can still read the old vault, but not the new one.")
 }
 
 // isReplaced reports whether a device is a lost machine whose work this one has taken over.

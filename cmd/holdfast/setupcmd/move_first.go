@@ -15,11 +15,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/ledger"
-	"holdfast/vault"
 	"holdfast/vault/jobs"
-	"holdfast/vault/local"
-	"holdfast/vault/oldvault"
 )
 
 // This file holds how today's files go before the history, in vault move and in setup, when the old vault has no quorum.
@@ -37,23 +33,23 @@ func (m *mover) backUpFirst(ctx context.Context) (saved bool) {
 		return !m.unsaved
 	}
 	if len(all) == 0 {
-		m.say("The old vault takes no backups, and this machine has no job. To save files while the history is carried, run this beside the move:")
-		m.line("  holdfast backup PATH --vault %s", m.move.NewName)
+		m.session.say("The old vault takes no backups, and this machine has no job. To save files while the history is carried, run this beside the move:")
+		m.session.line("  holdfast backup PATH --vault %s", m.move.NewName)
 		return true
 	}
-	m.say("The old vault takes no backups, so today's files go before the history.")
+	m.session.say("The old vault takes no backups, so today's files go before the history.")
 	for _, j := range all {
-		err := m.runJob(ctx, j)
+		err := m.session.runJob(ctx, j)
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
 		switch exit.Explain(err).Exit {
 		case exit.Busy, exit.Unread, exit.Below: // its timer runs it, or its snapshot is saved
-			m.Warn("job %s: %v", j.Name, err)
+			m.session.Warn("job %s: %v", j.Name, err)
 		default:
-			m.Warn("job %s has NOT saved today's files: %v", j.Name, err)
+			m.session.Warn("job %s has NOT saved today's files: %v", j.Name, err)
 			m.unsaved = true
-			m.todo("run_job", "Job "+j.Name+" has failed. Fix the cause that is named above, and run:", m.command("run", j.Name))
+			m.session.todo("run_job", "Job "+j.Name+" has failed. Fix the cause that is named above, and run:", m.session.command("run", j.Name))
 		}
 	}
 	return !m.unsaved
@@ -62,7 +58,7 @@ func (m *mover) backUpFirst(ctx context.Context) (saved bool) {
 // jobsOfOld returns the old vault's jobs in holdfast.toml, and those of other files that have run.
 func (m *mover) jobsOfOld() (all []jobs.Job) {
 	files := []string{m.plan.Draft.File}
-	for _, ran := range jobs.OpenBook(m.plan.Home.Dir).Look(m.Clock()) {
+	for _, ran := range jobs.OpenBook(m.plan.Home.Dir).Look(m.session.Clock()) {
 		if ran.Vault == m.move.Old.String() && ran.File != "" && !slices.Contains(files, ran.File) {
 			files = append(files, ran.File)
 		}
@@ -81,15 +77,13 @@ func (m *mover) jobsOfOld() (all []jobs.Job) {
 
 // startMove is setup's first step if the vault takes no backups. It makes the new vault, and leaves the history to
 // finishMove. Done says that a dry run has ended.
-//
-// SPEC: Nodes may be merely off, so `setup` never starts a move unasked.
 func (s *installer) startMove(ctx context.Context, paths []string) (done bool, _ error) {
 	h, err := cli.Home()
-	if err != nil || s.from.Address != "" || len(s.plan.Store) > 0 {
+	if err != nil || s.session.from.Address != "" || len(s.plan.Store) > 0 {
 		return false, err
 	}
-	found, err := move.Find(move.Config{Home: h}, cmp.Or(s.Vault, s.plan.Name, s.VaultRef()), true)
-	if err != nil && s.mayMove {
+	found, err := move.Find(move.Config{Home: h}, cmp.Or(s.session.Vault, s.plan.Name, s.session.VaultRef()), true)
+	if err != nil && s.session.mayMove {
 		return false, exit.WithHint(err, exit.Explain(err).Exit, "--move needs a vault that this machine may read; first run holdfast recover --phrase-file KIT")
 	}
 	if err != nil {
@@ -104,27 +98,27 @@ func (s *installer) startMove(ctx context.Context, paths []string) (done bool, _
 		return false, err
 	}
 	m.plan.KitFile = s.plan.KitFile
-	if err := m.explain(ctx, m.begin(ctx, found.Name, paths)); err != nil || s.timers.Dry {
+	if err := m.explain(ctx, m.begin(ctx, found.Name, paths)); err != nil || s.session.timers.Dry {
 		return true, err
 	}
 	s.adopt(m)
 	s.plan.Carried = true
 	if m.move.Stage == move.Moved {
-		s.left = append(s.left, m.forSetup...)
+		s.session.left = append(s.session.left, m.forSetup...)
 	} else {
-		s.moving = m
+		s.session.moving = m
 	}
 	return false, nil
 }
 
 // mover returns a move that takes the flags which both commands have.
 func (s *installer) mover() *mover {
-	m := &mover{session: &session{App: s.App, flags: s.flags, cmd: s.cmd, plan: setup.Plan{Request: s.plan.Request}}, ofSetup: true}
-	m.plan.Phrase = ""
+	m := newMover(&session{App: s.session.App, flags: s.session.flags, cmd: s.session.cmd, plan: &setup.Plan{Request: s.plan.Request}})
+	m.ofSetup, m.plan.Phrase = true, ""
 	for i, t := range waitingTimes {
-		m.plan.Times[i] = prose.Mark(s.given(t.flag), s.plan.Times[i]) // the others are the old vault's
+		m.plan.Times[i] = prose.Mark(s.session.given(t.flag), s.plan.Times[i]) // the others are the old vault's
 	}
-	if s.given("strict-holds") {
+	if s.session.given("strict-holds") {
 		m.strict = fmt.Sprintf("%.0fs", s.plan.StrictLimit.Seconds())
 	}
 	return m
@@ -132,17 +126,17 @@ func (s *installer) mover() *mover {
 
 // adopt leaves setup a machine that has its vault, and drops the flags that the move has used.
 func (s *installer) adopt(m *mover) {
-	s.plan.FormerKit, s.plan.Phrase, s.plan.Name, s.plan.KitFile, s.Vault = s.plan.Phrase, "", "", "", m.plan.Name
+	s.plan.FormerKit, s.plan.Phrase, s.plan.Name, s.plan.KitFile, s.session.Vault = s.plan.Phrase, "", "", "", m.plan.Name
 	s.plan.Guardians, s.plan.Operators = nil, nil
 	for _, used := range []string{"kit", "guardian", "threshold", "operator"} {
-		s.cmd.Flag(used).Changed = false
+		s.session.cmd.Flag(used).Changed = false
 	}
 }
 
 // typed returns this command line, without the flags that a hint adds. A placeholder stands for a value that may be secret.
 func (s *installer) typed(paths []string) remedy.Command {
 	line := append(remedy.Command{"setup"}, paths...)
-	s.cmd.Flags().Visit(func(f *pflag.Flag) {
+	s.session.cmd.Flags().Visit(func(f *pflag.Flag) {
 		list, isList := f.Value.(pflag.SliceValue)
 		switch {
 		case slices.Contains([]string{moveFlag, leaveHistoryFlag, "allow-few-operators"}, f.Name):
@@ -161,58 +155,34 @@ func (s *installer) typed(paths []string) remedy.Command {
 	return line
 }
 
-// wantsMove goes on with a move that the owner has begun, and otherwise offers one if a recovered vault has no quorum.
+// wantsMove shows whether the vault needs a move, and asks where the owner has to decide.
 func (s *installer) wantsMove(ctx context.Context, m *mover, found *move.Move, paths []string) (bool, error) {
-	p, _ := found.Home.Load(found.Name) // the switch may have been cut off between two names
-	g, err := ledger.ReadGrant(p.Grant)
-	isReader := err == nil && !g.Rights.CanAppend()
-	_, isBegun := oldvault.Unfinished(found.Home, found.Old)
-	switch {
-	case found.Stage == move.Switching:
-		return true, nil
-	case !isReader && !s.mayMove:
+	need, st := found.NeedOfSetup(ctx, s.session.mayMove, s.session.Options())
+	switch need {
+	case move.NotInQuestion:
 		return false, nil
-	case isBegun:
+	case move.Needed:
 		return true, nil
-	}
-	st, stopped := s.stoppageOf(ctx, found.Home, found.Name)
-	if !stopped {
-		if s.mayMove {
-			s.Say("vault %s has not lost its quorum, so it is not moved", found.Name)
+	case move.NotStopped:
+		if s.session.mayMove {
+			s.session.Say("vault %s has not lost its quorum, so it is not moved", found.Name)
 		}
 		return false, ctx.Err()
+	case move.MustJoinFirst, move.IfOwnerAgrees:
 	}
-	isFew := st.Able < setup.EnoughOperators
+	isFew := st.LeavesFew()
 	refusal := exit.WithRemedy(errors.New(st.String()), exit.Network, st.Ways(s.typed(paths), isFew)...)
-	switch {
-	case st.MustJoin:
-		return false, refusal
-	case s.mayMove:
-		return true, nil
-	case !s.asks(true):
+	if need == move.MustJoinFirst || !s.session.asks(true) {
 		return false, refusal
 	}
-	s.say("The vault %s can be read, but %s. If the nodes of %s are only off, have them started. If they are gone for good, "+
+	s.session.say("The vault %s can be read, but %s. If the nodes of %s are only off, have them started. If they are gone for good, "+
 		"this machine can back up into a new vault with a new kit, and then carry the history there.%s",
 		found.Name, st, prose.Some(st.Silent), prose.Mark(isFew, " That vault may have fewer than 4 operators, and so less protection."))
-	if wanted, err := s.confirmOr(ctx, "Are they gone for good, and does this machine replace a lost one? Then move", "no"); !wanted {
+	if wanted, err := s.session.confirmOr(ctx, "Are they gone for good, and does this machine replace a lost one? Then move", "no"); !wanted {
 		return false, cmp.Or(err, refusal)
 	}
 	m.plan.AllowFew, s.plan.TakeOver = m.plan.AllowFew || isFew, true
 	return true, nil
-}
-
-// stoppageOf finds none in a vault that cannot be reached at all: setup reports that.
-func (s *installer) stoppageOf(ctx context.Context, h local.Home, name string) (_ move.Stoppage, stopped bool) {
-	v, err := vault.Open(ctx, h, name, s.Options())
-	if err != nil {
-		return move.Stoppage{}, false
-	}
-	defer v.Close()
-	if _, err := v.Replica.Sync(ctx); err != nil {
-		return move.Stoppage{}, false
-	}
-	return move.StoppageOf(ctx, v)
 }
 
 // begin makes the new vault and shows its kit. It finishes a switch that was cut off.
@@ -221,8 +191,8 @@ func (m *mover) begin(ctx context.Context, name string, paths []string) error {
 	if err != nil {
 		return err
 	}
-	if !m.timers.Dry {
-		unlock, err := m.lock(ctx)
+	if !m.session.timers.Dry {
+		unlock, err := m.session.lock(ctx)
 		if err != nil {
 			return err
 		}
@@ -244,21 +214,18 @@ func (m *mover) begin(ctx context.Context, name string, paths []string) error {
 
 // finishMove carries the history after setup's first backups. It waits with that while the lost machine's jobs are not resumed.
 func (s *installer) finishMove(ctx context.Context, hasJobs bool) error {
-	m := s.moving
-	if m == nil {
-		return nil
-	}
+	m := s.session.moving
 	if !hasJobs && s.plan.Successor().AwaitsJobs() {
-		s.todo(todoUnfinished, "The history is not carried yet, because today's files go first. Setup goes on with it once a job exists. To carry it now:",
-			s.command("vault", "move", "--vault", s.plan.Name))
+		s.session.todo(todoUnfinished, "The history is not carried yet, because today's files go first. Setup goes on with it once a job exists. To carry it now:",
+			s.session.command("vault", "move", "--vault", s.plan.Name))
 		return nil
 	}
-	m.unsaved, m.plan.Draft = !s.saved, s.plan.Draft
+	m.unsaved, m.plan.Draft = !s.session.saved, s.plan.Draft
 	if err := m.explain(ctx, m.proceed(ctx)); err != nil {
-		s.todo(todoUnfinished, "The move is not finished. Until it is, jobs back up into the new vault, and a recovery needs both kits.")
+		s.session.todo(todoUnfinished, "The move is not finished. Until it is, jobs back up into the new vault, and a recovery needs both kits.")
 		return err
 	}
-	s.left, s.moving, s.Vault = append(s.left, m.forSetup...), nil, s.plan.Name
+	s.session.left, s.session.moving, s.session.Vault = append(s.session.left, m.forSetup...), nil, s.plan.Name
 	return nil
 }
 

@@ -74,7 +74,7 @@ type lockedJSON struct {
 
 func (m *mover) planOf(s move.Survey, limit time.Duration) movePlanMessage {
 	p := movePlanMessage{
-		DryRun: m.timers.Dry, Name: m.plan.Name, OldVault: m.move.Old.String(), Snapshots: s.Snapshots, Objects: s.Objects, Roots: s.Buckets.Roots,
+		DryRun: m.session.timers.Dry, Name: m.plan.Name, OldVault: m.move.Old.String(), Snapshots: s.Snapshots, Objects: s.Objects, Roots: s.Buckets.Roots,
 		Buckets: []string{}, StrictHolds: []strictHoldJSON{}, Locks: []locksJSON{}, Doubts: prose.ListOf(s.Doubts),
 		States: statesOf(s.States),
 	}
@@ -145,7 +145,7 @@ func (m *mover) emitEnd(todo []todoJSON) {
 	if end.Doubts = prose.ListOf(end.Doubts); n.Stage == move.Moved {
 		end.Switched, end.OldName, end.NewName = true, n.OldName, n.Name
 	}
-	if m.JSON {
-		m.Emit(end)
+	if m.session.JSON {
+		m.session.Emit(end)
 	}
 }

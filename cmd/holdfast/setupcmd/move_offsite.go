@@ -50,17 +50,17 @@ func (f *flags) defineLeftOut(fl *pflag.FlagSet, condition string) {
 
 // checkFromOffsite refuses the flags that mean nothing without a copy.
 func (m *mover) checkFromOffsite() error {
-	if m.from.Address != "" && m.late {
+	if m.session.from.Address != "" && m.late {
 		return exit.Usagef("--late cannot be used with --%s", fromOffsiteFlag)
 	}
-	if m.from.Address == "" && m.older {
+	if m.session.from.Address == "" && m.older {
 		return exit.Usagef("--%s needs --%s", olderFlag, fromOffsiteFlag)
 	}
-	needsCopy := len(m.plan.Store)+len(m.shares) > 0 || m.oldKit+m.from.CopyTo != "" || m.plan.StartOver
-	if m.from.Address == "" && needsCopy {
+	needsCopy := len(m.plan.Store)+len(m.shares) > 0 || m.oldKit+m.session.from.CopyTo != "" || m.plan.StartOver
+	if m.session.from.Address == "" && needsCopy {
 		return exit.Usagef("--store, --start-over, --phrase-file, --share and --copy-to need --%s", fromOffsiteFlag)
 	}
-	return cmp.Or(m.from.Check(m.cmd.Flags()), m.checkBranches())
+	return cmp.Or(m.session.from.Check(m.session.cmd.Flags()), m.session.checkBranches())
 }
 
 // moveFromCopy is run for a copy. A download in the cache goes when the move is finished.
@@ -73,10 +73,10 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	if err != nil {
 		return err
 	}
-	if m.copy, ctx, err = fromcopy.Open(ctx, m.App, m.from, key); err != nil {
+	if m.copy, ctx, err = fromcopy.Open(ctx, m.session.App, m.session.from, key); err != nil {
 		return err
 	}
-	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.from.Branch, move.Answer(m.from.OtherBranch)
+	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.session.from.Branch, move.Answer(m.session.from.OtherBranch)
 	config.CopyAt = m.copy.Address
 	if !m.copy.AsOf.IsZero() {
 		config.WholeCopy = m.copy.Whole
@@ -89,11 +89,11 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	}
 	if err == nil {
 		if failed := m.copy.FindUnarrived(ctx, config.Home.Cache); failed != nil && ctx.Err() == nil {
-			m.Warn("cannot tell whether a newer backup has begun to reach the copy: %v", failed)
+			m.session.Warn("cannot tell whether a newer backup has begun to reach the copy: %v", failed)
 		}
 		err = fromcopy.ExplainBranch(m.copy.Explain(m.proceed(ctx)))
 	}
-	if m.move != nil && m.move.Stage == move.Moved && m.from.CopyTo == "" {
+	if m.move != nil && m.move.Stage == move.Moved && m.session.from.CopyTo == "" {
 		return errors.Join(err, m.copy.Discard())
 	}
 	m.copy.Close()
@@ -135,7 +135,7 @@ func (m *mover) setInterimAside() (todo []todoJSON) {
 			continue
 		}
 		if err := m.plan.Home.SetAside(name, true); err != nil {
-			m.Warn("the gateway needs --vault %s from now on: %v", m.plan.Name, err)
+			m.session.Warn("the gateway needs --vault %s from now on: %v", m.plan.Name, err)
 		}
 		todo = append(todo, todoJSON{"restart", "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
 			[]string{"holdfast bucket list --vault " + name}})
@@ -146,17 +146,17 @@ func (m *mover) setInterimAside() (todo []todoJSON) {
 // keyOfCopy names the vault by this machine's profile, if that may read and no kit is given.
 func (m *mover) keyOfCopy(ctx context.Context, config move.Config, again bool) (key offline.Config, name string, _ error) {
 	if m.oldKit == "" && len(m.shares) == 0 {
-		if own, err := move.Find(config, m.VaultRef(), again); err == nil && own.MayRead() {
+		if own, err := move.Find(config, m.session.VaultRef(), again); err == nil && own.MayRead() {
 			return offline.Config{Vault: own.Old}, own.Name, nil
 		}
 	}
-	s, err := access.ReadSecrets(ctx, m.App, m.oldKit, m.shares)
+	s, err := access.ReadSecrets(ctx, m.session.App, m.oldKit, m.shares)
 	return offline.Config{Vault: s.Kit.Vault, Entropy: s.Kit.Entropy, Shares: s.Shares}, cmp.Or(m.plan.Name, s.Kit.Name), err
 }
 
 // planNewStore checks the folders of --store, and writes nothing.
 func (m *mover) planNewStore() error {
-	if err := m.planStore(); err != nil {
+	if err := m.session.planStore(); err != nil {
 		return err
 	}
 	if m.plan.Own.Adopted {
@@ -171,22 +171,22 @@ func (m *mover) makeNewStore(ctx context.Context) (err error) {
 	if len(m.plan.Store) == 0 {
 		return nil
 	}
-	if m.timers.Dry {
-		m.say("\nThe new store would be made in %s.", prose.Some(m.plan.Store))
+	if m.session.timers.Dry {
+		m.session.say("\nThe new store would be made in %s.", prose.Some(m.plan.Store))
 		return errPlanned
 	}
 	if m.plan.GivesUp() {
-		store, err := thisstore.Of(m.App)
+		store, err := thisstore.Of(m.session.App)
 		if err == nil {
 			err = store.GiveUp(ctx, nil)
 		}
 		if err != nil {
 			return thisstore.Explain(err)
 		}
-		m.say("\nThe old store is set aside.")
+		m.session.say("\nThe old store is set aside.")
 		m.plan.Dead = seats.Layout{}
 	}
-	if m.plan.Addrs, err = m.folders().Apply(ctx, m.App); err != nil {
+	if m.plan.Addrs, err = m.session.folders().Apply(ctx, m.session.App); err != nil {
 		return err
 	}
 	return thisstore.Start(ctx)
@@ -210,14 +210,14 @@ func (m *mover) announceCopy(s move.Survey) error {
 		return err
 	}
 	if m.move.Created() && !m.move.AsOf.Equal(m.copy.AsOf) && !m.copy.AsOf.IsZero() {
-		m.Warn("snapshots that an earlier run has carried stay in the new vault, also if they were uploaded after that time; check holdfast snapshots afterwards")
+		m.session.Warn("snapshots that an earlier run has carried stay in the new vault, also if they were uploaded after that time; check holdfast snapshots afterwards")
 	}
 	if m.copy.AsOf.IsZero() && (!m.move.Created() || !m.move.AsOf.IsZero()) {
-		m.say("That is the copy's newest state. After a break-in, add --as-of with a time before it; holdfast recover --offsite with --list shows the uploads.")
+		m.session.say("That is the copy's newest state. After a break-in, add --as-of with a time before it; holdfast recover --offsite with --list shows the uploads.")
 	}
 	if d := s.Deleted; m.copy.AsOf.IsZero() && d != m.toldDeleted {
 		m.toldDeleted = d
-		m.Warn("left out as deleted, although the copy still has their data: %s and %s; if an intruder deleted them, "+
+		m.session.Warn("left out as deleted, although the copy still has their data: %s and %s; if an intruder deleted them, "+
 			"add --as-of with a time before the break-in; holdfast recover --offsite with --list shows the uploads",
 			prose.Plural(d.Snapshots, "snapshot"), prose.Plural(d.States, "bucket state"))
 	}
@@ -227,11 +227,11 @@ func (m *mover) announceCopy(s move.Survey) error {
 		return err
 	}
 	stored := m.copy.SizeWithout(s.IsReleased) * seats.Count / seats.Readable
-	m.line("room for the new vault, with its redundancy: about %s", prose.FormatSize(stored))
-	if m.move.Created() || len(m.skip) > 0 { // it needs an unknown part of that
+	m.session.line("room for the new vault, with its redundancy: about %s", prose.FormatSize(stored))
+	if m.move.Created() || len(m.session.skip) > 0 { // it needs an unknown part of that
 		return nil
 	}
-	return m.from.CheckRoom(append(m.roomInStore(stored), m.copy.RoomFor(m.copy.CostOf(m.needed))))
+	return m.session.from.CheckRoom(append(m.roomInStore(stored), m.copy.RoomFor(m.copy.CostOf(m.needed))))
 }
 
 // roomInStore divides the bytes of a vault among the seats of the store that --store makes.
@@ -250,14 +250,14 @@ func (m *mover) roomInStore(stored int64) (needs []room.Need) {
 
 // concludeCopy is the end of a move from a copy.
 func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
-	m.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.plan.Name)
+	m.session.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.plan.Name)
 	if m.move.HasOld() {
-		m.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
+		m.session.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
 		if len(m.plan.Store) == 0 {
-			m.say("If the old vault's nodes have backups that never reached the copy, add them with: holdfast vault move --late")
+			m.session.say("If the old vault's nodes have backups that never reached the copy, add them with: holdfast vault move --late")
 		}
 	}
-	m.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
+	m.session.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
 	todo := m.setInterimAside()
 	add := func(kind, text string, items ...string) {
 		todo = append(todo, todoJSON{kind, text, prose.ListOf(items)})
@@ -295,26 +295,26 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 // startFromCopy is setup's first step with --from-offsite. It runs the move with the flags that both commands have,
 // and leaves setup a machine that has its vault. Done says that a dry run has ended.
 func (s *installer) startFromCopy(ctx context.Context, paths []string) (done bool, _ error) {
-	if s.from.Address == "" {
-		if s.from.CopyTo != "" {
+	if s.session.from.Address == "" {
+		if s.session.from.CopyTo != "" {
 			return false, exit.Usagef("--copy-to needs --%s", fromOffsiteFlag)
 		}
-		if len(s.leave)+len(s.skip) > 0 && !s.mayMove {
+		if len(s.session.leave)+len(s.session.skip) > 0 && !s.session.mayMove {
 			return false, exit.Usagef("--leave and --skip need --%s or --%s", fromOffsiteFlag, moveFlag)
 		}
-		return false, cmp.Or(s.from.Check(s.cmd.Flags()), s.checkBranches())
+		return false, cmp.Or(s.session.from.Check(s.session.cmd.Flags()), s.session.checkBranches())
 	}
 	if err := s.checkBeforeMove(ctx, paths); err != nil {
 		return false, err
 	}
 	m := s.mover()
 	m.oldKit = s.plan.Phrase
-	if err := m.explain(ctx, m.run(ctx)); err != nil || s.timers.Dry {
+	if err := m.explain(ctx, m.run(ctx)); err != nil || s.session.timers.Dry {
 		return true, err
 	}
 	s.adopt(m)
-	s.typedKey, s.copyLacks = m.copy.TypedKey, m.errUnfinished()
-	s.left, s.plan.Carried = append(s.left, m.forSetup...), len(m.forSetup) > 0
+	s.session.typedKey, s.copyLacks = m.copy.TypedKey, m.errUnfinished()
+	s.session.left, s.plan.Carried = append(s.session.left, m.forSetup...), len(m.forSetup) > 0
 	return false, nil
 }
 
@@ -326,15 +326,15 @@ func (s *installer) checkBeforeMove(ctx context.Context, paths []string) error {
 	}
 	if err != nil {
 		restore := remedy.Command{"recover"}
-		if s.from.Address != "" {
-			restore = restore.With("--offsite", s.from.Address)
+		if s.session.from.Address != "" {
+			restore = restore.With("--offsite", s.session.from.Address)
 		}
 		return exit.WithHint(err, exit.Usage, "restore your files first: "+restore.With("--phrase-file", "KIT", "--target", "DIR").String())
 	}
-	if len(s.revoke) > 0 {
+	if len(s.session.revoke) > 0 {
 		return exit.Usagef("--revoke cannot be used with --%s or a move: no old machine belongs to the new vault", fromOffsiteFlag)
 	}
-	if err := s.checkFlags(ctx); err != nil || s.plan.KitFile == "" {
+	if err := s.session.checkFlags(ctx); err != nil || s.plan.KitFile == "" {
 		return err
 	}
 	return sources.CheckKit(s.plan.KitFile)

@@ -32,8 +32,8 @@ func (m *mover) review(ctx context.Context, s move.Survey) error {
 		m.showContents(s)
 		m.showStates(s.States)
 	}
-	if m.JSON {
-		m.Emit(m.planOf(s, limit))
+	if m.session.JSON {
+		m.session.Emit(m.planOf(s, limit))
 	}
 	if err := m.announceCopy(s); err != nil {
 		return err
@@ -43,7 +43,7 @@ func (m *mover) review(ctx context.Context, s move.Survey) error {
 	}
 	if !m.move.Created() {
 		err = m.newVault(ctx, s)
-	} else if m.timers.Dry {
+	} else if m.session.timers.Dry {
 		err = errPlanned
 	}
 	if err != nil {
@@ -63,11 +63,11 @@ func (m *mover) showContents(s move.Survey) {
 			buckets, versions, size = buckets+1, versions+b.Objects+b.OldVersions, size+b.Bytes+b.OldBytes
 		}
 	}
-	m.say("Vault %s has %s, %s, %s (%s in %s) and %s to carry.", m.plan.Name,
+	m.session.say("Vault %s has %s, %s, %s (%s in %s) and %s to carry.", m.plan.Name,
 		datakind.Snapshots.Count(int64(s.Snapshots)), datakind.Objects.Count(int64(s.Objects)), datakind.BucketObjects.Count(versions),
 		prose.FormatSize(size), prose.Plural(buckets, "bucket"), datakind.IPFSRoots.Count(s.Buckets.Roots))
 	for _, d := range s.Revoked {
-		m.Warn("device %s is revoked, so its %s may include a thief's; they are carried unless --skip names them",
+		m.session.Warn("device %s is revoked, so its %s may include a thief's; they are carried unless --skip names them",
 			d.Device, prose.Plural(d.Snapshots, "snapshot"))
 	}
 }
@@ -76,9 +76,9 @@ func (m *mover) showStates(states []move.HeldState) {
 	if len(states) == 0 {
 		return
 	}
-	m.say("These held states of the buckets are carried too, unless --skip names their IDs:")
+	m.session.say("These held states of the buckets are carried too, unless --skip names their IDs:")
 	for _, s := range states {
-		m.line("  %.8s  %s  held until %s%s", s.Entry.Hex(), typed.FormatTime(s.At), dateOf(s.HeldUntil), prose.Mark(s.Left, "  STAYS BEHIND"))
+		m.session.line("  %.8s  %s  held until %s%s", s.Entry.Hex(), typed.FormatTime(s.At), dateOf(s.HeldUntil), prose.Mark(s.Left, "  STAYS BEHIND"))
 	}
 }
 
@@ -90,21 +90,21 @@ func (m *mover) settleLocks(ctx context.Context, s move.Survey, limit time.Durat
 		return nil
 	}
 	if m.shown = listing; len(lines) == 0 {
-		m.say("It has no strict holds and no locked versions.")
+		m.session.say("It has no strict holds and no locked versions.")
 		return nil
 	}
-	m.say("\nStrict holds and locks keep their data until their dates, also in the new vault. " +
+	m.session.say("\nStrict holds and locks keep their data until their dates, also in the new vault. " +
 		"If the words or a key were stolen, some may be a thief's:")
 	for _, line := range lines {
-		m.line("  %s", line)
+		m.session.line("  %s", line)
 	}
-	m.say("To leave one behind, add --leave with the snapshot's ID, BUCKET or BUCKET/PREFIX. " +
+	m.session.say("To leave one behind, add --leave with the snapshot's ID, BUCKET or BUCKET/PREFIX. " +
 		"Its data is still carried, unless --skip names it.")
-	if m.move.Created() && len(m.leave) > 0 {
-		m.Warn("--leave cannot end the holds that an earlier run has made in the new vault")
+	if m.move.Created() && len(m.session.leave) > 0 {
+		m.session.Warn("--leave cannot end the holds that an earlier run has made in the new vault")
 	}
 	m.warnWeakened(s, limit)
-	if !carried || m.timers.Dry {
+	if !carried || m.session.timers.Dry {
 		return nil
 	}
 	return m.agree(ctx, "Carry these strict holds and locks?")
@@ -154,12 +154,12 @@ func (m *mover) warnWeakened(s move.Survey, limit time.Duration) {
 	const remedy = "; to keep it as it is, raise the new vault's limit with --strict-holds"
 	for _, h := range s.Holds {
 		if h.Weakened(s.Now, limit) {
-			m.Warn("the strict hold of snapshot %.8s becomes a plain one, which a request can overrule%s", h.Snapshot.ID(), remedy)
+			m.session.Warn("the strict hold of snapshot %.8s becomes a plain one, which a request can overrule%s", h.Snapshot.ID(), remedy)
 		}
 	}
 	for _, l := range s.Buckets.Locks {
 		if l.Weakened(s.Now, move.Rules(s.Charter).StrictHolds, limit) {
-			m.Warn("compliance mode in bucket %s gets strict holds of only %s at a time%s", l.Bucket, days(limit), remedy)
+			m.session.Warn("compliance mode in bucket %s gets strict holds of only %s at a time%s", l.Bucket, days(limit), remedy)
 		}
 	}
 }
@@ -167,13 +167,13 @@ func (m *mover) warnWeakened(s move.Survey, limit time.Duration) {
 // agree asks a question whose default is no, unless --yes has answered it.
 func (m *mover) agree(ctx context.Context, question string) error {
 	switch {
-	case m.yes:
+	case m.session.yes:
 		return nil
-	case !m.asks(true):
+	case !m.session.asks(true):
 		return exit.WithHint(fmt.Errorf("there is no terminal to ask on: %s", question), exit.Usage,
 			"check the list that --dry-run shows, and add --yes")
 	}
-	answer, err := m.AskLine(ctx, question+" [y/N]")
+	answer, err := m.session.AskLine(ctx, question+" [y/N]")
 	if answer = strings.ToLower(typed.Plain(answer)); err == nil && answer != "y" && answer != "yes" {
 		err = vault.ErrDeclined
 	}
@@ -199,9 +199,9 @@ func (f *flags) checkBranches() error {
 // reviewBranches asks for the choice before the long part.
 func (m *mover) reviewBranches(s move.Survey) error {
 	if m.shown == "" {
-		fromcopy.PrintFork(m.App, s.Fork)
+		fromcopy.PrintFork(m.session.App, s.Fork)
 	}
-	if !s.Undecided || m.anyway || m.noSwitch || m.timers.Dry {
+	if !s.Undecided || m.anyway || m.noSwitch || m.session.timers.Dry {
 		return nil
 	}
 	return exit.WithHint(errors.New("nothing was carried: "+strings.Join(s.Doubts, "; ")), exit.Network,

@@ -79,10 +79,10 @@ func (m *mover) countRoom(s move.Survey) error {
 		return fmt.Errorf("no vault was created: %w", move.NoRoomTodayError{Room: room, Needs: s.Today})
 	}
 	if room.Lacks(s.Everything) > 0 {
-		m.Warn("the history needs about %s, and there is room for %s; the move will list what does not fit, and ask before it leaves that behind",
+		m.session.Warn("the history needs about %s, and there is room for %s; the move will list what does not fit, and ask before it leaves that behind",
 			prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
-	} else if m.timers.Dry {
-		m.say("The data needs about %s, and there is room for %s.", prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
+	} else if m.session.timers.Dry {
+		m.session.say("The data needs about %s, and there is room for %s.", prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
 	}
 	return nil
 }
@@ -139,21 +139,21 @@ func (m *mover) isOnOwnDisks() bool {
 //
 // SPEC: It lists what would stay behind, with holds and locks, and switches only if you accept that.
 func (m *mover) settleShortage(ctx context.Context, s move.Shortage) error {
-	if m.JSON {
-		m.Emit(roomMessageOf(s))
+	if m.session.JSON {
+		m.session.Emit(roomMessageOf(s))
 	}
-	m.say("\nThe rest of the old vault needs about %s. There is room for %s, of which some must stay free for backups. "+
+	m.session.say("\nThe rest of the old vault needs about %s. There is room for %s, of which some must stay free for backups. "+
 		"These would stay behind, in the old vault alone:", prose.FormatSize(s.Needs), prose.FormatSize(s.Free))
 	for _, line := range shortageLines(s) {
-		m.line("  %s", line)
+		m.session.line("  %s", line)
 	}
 	if len(s.States) > 0 {
-		m.say("The states of the buckets can be carried only before the switch.")
+		m.session.say("The states of the buckets can be carried only before the switch.")
 	}
-	if m.leaveHistory {
+	if m.session.leaveHistory {
 		return nil
 	}
-	if m.asks(true) && m.move.Stage != move.Moved && !m.noSwitch {
+	if m.session.asks(true) && m.move.Stage != move.Moved && !m.noSwitch {
 		err := m.agree(ctx, "Leave these behind, and switch? They then need the old kit and the old vault.")
 		if !errors.Is(err, vault.ErrDeclined) {
 			return err
@@ -172,7 +172,7 @@ func (m *mover) errNoRoom(s move.Shortage) error {
 	if again == nil {
 		again = remedy.Command{"vault", "move", "--vault", m.plan.Name}
 	}
-	if m.yes && !slices.Contains(again, "--yes") {
+	if m.session.yes && !slices.Contains(again, "--yes") {
 		again = again.With("--yes")
 	}
 	plan = append(plan,

@@ -32,22 +32,18 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 		m.warnOfLateFlags()
 		return move.Rules(m.plan.Charter).StrictHolds, err
 	}
-	if err := m.pastFlags.Check(); err != nil {
+	if err := m.session.pastFlags.Check(); err != nil {
 		return 0, err
 	}
-	m.pastPreset = s.LongPast
-	old := move.Rules(s.Charter)
-	was := [...]time.Duration{
-		setup.Retention: old.Retention, setup.Cooling: old.Cooling, setup.Trash: old.Trash, setup.Expiry: time.Duration(old.Expiry.After) * time.Second,
-	}
+	m.session.pastPreset = s.LongPast
+	move.InheritTimes(m.plan, s.Charter)
 	for i, t := range waitingTimes {
-		m.plan.Times[i] = cmp.Or(m.plan.Times[i], fmt.Sprintf("%ds", was[i]/time.Second))
 		if _, err := t.within.Parse(m.plan.Times[i], true); err != nil { // newVault applies the lower bound
 			return 0, exit.Usagef("--%s: %w", t.flag, err)
 		}
 	}
 	if m.strict == "" {
-		return old.StrictHolds, nil
+		return move.Rules(s.Charter).StrictHolds, nil
 	}
 	if limit, err = cli.ParseSpan(m.strict); err != nil {
 		return 0, exit.Usagef("--strict-holds: %w", err)
@@ -58,15 +54,17 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 // warnOfLateFlags is silent about the flags that a repeated command line has, unless they ask for other times.
 func (m *mover) warnOfLateFlags() {
 	has := move.Rules(m.plan.Charter)
-	if past, _ := longpast.Stated(m.plan.Charter); m.shown == "" && m.pastFlags.Apply(past) != past {
-		m.Warn("the new vault exists, so its long past stays; to alter it: holdfast vault change --vault %s --phrase-file KIT", m.move.Target())
+	if past, _ := longpast.Stated(m.plan.Charter); m.shown == "" && m.session.pastFlags.Apply(past) != past {
+		m.session.Warn("the new vault exists, so its long past stays; to alter it: holdfast vault change --vault %s --phrase-file KIT", m.move.Target())
 	}
 	for flag, is := range map[string]time.Duration{
 		"retention": has.Retention, "cooling-off": has.Cooling, "trash": has.Trash,
 		"expiry-after": time.Duration(has.Expiry.After) * time.Second, "strict-holds": has.StrictHolds,
 	} {
-		if want, err := cli.ParseSpan(m.cmd.Flag(flag).Value.String()); m.given(flag) && m.shown == "" && (err != nil || want != is) {
-			m.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT%s",
+		want, err := cli.ParseSpan(m.session.cmd.Flag(flag).Value.String())
+		differs := err != nil || want != is
+		if differs && m.session.given(flag) && m.shown == "" {
+			m.session.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT%s",
 				flag, m.move.Target(), prose.Mark(len(m.plan.Charter.Guardians) == 0, "; it has no guardians, so its protection can only be raised"))
 		}
 	}
@@ -75,7 +73,7 @@ func (m *mover) warnOfLateFlags() {
 // newVault puts setup's questions, and creates the vault.
 func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 	m.plan.Start, m.plan.KitFile = setup.StartNew, cmp.Or(cli.Absolute(m.plan.KitFile), m.move.KitFile())
-	if err := m.checkTimes(); err != nil { // before a store is made, or the old one is set aside
+	if err := m.session.checkTimes(); err != nil { // before a store is made, or the old one is set aside
 		return err
 	}
 	if err := m.makeNewStore(ctx); err != nil {
@@ -84,20 +82,20 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 	if own, err := pass.Open(m.plan.Home.Dir); len(m.plan.Addrs) == 0 && (err != nil || own.Self.IsZero()) {
 		m.plan.Addrs = s.Addresses
 	}
-	if err := m.survey(ctx); err != nil { // an earlier kit must not make it wait for operators that are gone
+	if err := m.session.survey(ctx); err != nil { // an earlier kit must not make it wait for operators that are gone
 		return err
 	}
-	if err := m.checkTimes(); err != nil { // the survey has found the network
+	if err := m.session.checkTimes(); err != nil { // the survey has found the network
 		return err
 	}
 	m.plan.Written = m.move.Kit()
-	if err := m.plan.CheckNewKit(m.plan.KitFile); err != nil && !m.puts(setup.AskKit) {
+	if err := m.plan.CheckNewKit(m.plan.KitFile); err != nil && !m.session.puts(setup.AskKit) {
 		return exit.WithHint(err, exit.Usage, "name another file with --kit")
 	}
-	m.say("\nThe new vault:")
+	m.session.say("\nThe new vault:")
 	m.plan.Replaced = &s.Charter
 	for _, settle := range []func(context.Context) error{
-		m.settleOperators, func(ctx context.Context) error { return m.settleOldGuardians(ctx, s.Charter) }, m.settleKit,
+		m.session.settleOperators, func(ctx context.Context) error { return m.settleOldGuardians(ctx, s.Charter) }, m.session.settleKit,
 	} {
 		if err := settle(ctx); err != nil {
 			return err
@@ -110,106 +108,103 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 	if err := m.confirmRules(ctx, s.Charter, limit); err != nil {
 		return err
 	}
-	return m.createVault(ctx, s.Charter, limit, m.guardsOperators(s.Charter))
-}
-
-// guardsOperators reports whether the new vault's guardians approve each new operator.
-func (m *mover) guardsOperators(old ledger.Charter) bool {
-	wasLeftOpen := !old.GuardedMembers && len(old.Guardians) > 0
-	return len(m.plan.People) > 0 && !wasLeftOpen
+	return m.createVault(ctx, s.Charter, limit)
 }
 
 // confirmRules is the last question. Limit is how far ahead a strict hold may end.
 func (m *mover) confirmRules(ctx context.Context, old ledger.Charter, limit time.Duration) error {
-	if m.summarizes {
+	if m.session.summarizes {
 		return m.confirmMove(ctx, old, limit)
 	}
-	guarded := m.guardsOperators(old)
+	guarded := move.GuardsOperators(m.plan, old)
 	m.showRules(limit, guarded)
-	if m.JSON {
-		m.Emit(moveVaultMessage{*m.vaultJSON(), int64(limit / time.Second), guarded})
+	if m.session.JSON {
+		m.session.Emit(moveVaultMessage{*m.session.vaultJSON(), int64(limit / time.Second), guarded})
 	}
-	if m.timers.Dry {
+	if m.session.timers.Dry {
 		return errPlanned
 	}
 	return m.agree(ctx, "Create the new vault with these rules, and carry everything into it?")
 }
 
 // settleOldGuardians leaves it to the summary to confirm the old vault's guardians, if this machine can keep them all.
-func (m *mover) settleOldGuardians(ctx context.Context, old ledger.Charter) error {
-	known, unknown := m.move.Guardians(old)
-	hasFlags := len(m.plan.Guardians) > 0 || m.plan.NoGuardians || m.plan.Threshold != 0
-	if !m.summarizes || hasFlags || len(unknown) > 0 {
-		return m.keepGuardians(ctx, old)
+func (m *mover) settleOldGuardians(ctx context.Context, charter ledger.Charter) error {
+	old := m.move.OldGuardians(charter)
+	if m.session.summarizes && old.StayAsTheyAre(m.plan.Request) {
+		old.Keep(m.plan)
+		return nil
 	}
-	m.plan.People, m.plan.Threshold = known, int(old.Threshold)
+	return m.keepGuardians(ctx, old)
+}
+
+// keepGuardians offers the old vault's guardians, and then puts setup's question if that is still open.
+func (m *mover) keepGuardians(ctx context.Context, old move.OldGuardians) error {
+	if err := m.offerGuardians(ctx, old); err != nil {
+		return err
+	}
+	if err := m.plan.CheckGuardians(); err != nil && !m.session.puts(setup.AskGuardians) {
+		return exit.Usagef("--guardian: %w", err)
+	}
+	return m.session.settleGuardians(ctx)
+}
+
+// offerGuardians never drops one of the old vault's without being told to.
+func (m *mover) offerGuardians(ctx context.Context, old move.OldGuardians) error {
+	switch old.Keeping(m.plan.Request) {
+	case move.NoneToKeep:
+		old.KeepThreshold(m.plan)
+	case move.CanKeep:
+		if keep, err := m.wantsToKeep(ctx, old.Known); !keep || err != nil {
+			return err
+		}
+		old.Keep(m.plan)
+		m.plan.Guardians = []string{"kept"} // the question is answered
+	case move.LacksFiles:
+		missing := strings.Join(old.Unknown, ", ")
+		if !m.session.asks(true) {
+			return exit.WithHint(fmt.Errorf("no vault was created: this machine lacks the public files of the guardians %s", missing), exit.Usage,
+				"add --guardian with the .pub file of every guardian, or with a name from holdfast guardian invite; or add --no-guardians")
+		}
+		m.session.say("\nThis machine lacks the public files of the guardians %s. Give each guardian's .pub file, or invite them again.", missing)
+	}
 	return nil
 }
 
-// keepGuardians offers the old vault's guardians, and never drops one without being told to.
-func (m *mover) keepGuardians(ctx context.Context, old ledger.Charter) error {
-	known, unknown := m.move.Guardians(old)
-	open := len(m.plan.Guardians) == 0 && !m.plan.NoGuardians && len(old.Guardians) > 0
-	if open && len(unknown) == 0 && m.asks(true) {
-		var names []string
-		for _, p := range known {
-			names = append(names, p.Name+" ("+p.Key.Short()+")")
-		}
-		keep, err := m.confirm(ctx, "Keep the guardians "+strings.Join(names, ", ")+"?")
-		if open = keep; err != nil {
-			return err
-		}
+// wantsToKeep is true where nobody can be asked.
+func (m *mover) wantsToKeep(ctx context.Context, people []guardian.Public) (bool, error) {
+	if !m.session.asks(true) {
+		return true, nil
 	}
-	switch missing := strings.Join(unknown, ", "); {
-	case open && len(unknown) == 0:
-		m.plan.People, m.plan.Threshold = known, cmp.Or(m.plan.Threshold, int(old.Threshold))
-		m.plan.Guardians = []string{"kept"} // the question is answered
-	case open && m.asks(true):
-		m.say("\nThis machine lacks the public files of the guardians %s. Give each guardian's .pub file, or invite them again.", missing)
-	case open:
-		return exit.WithHint(fmt.Errorf("no vault was created: this machine lacks the public files of the guardians %s", missing), exit.Usage,
-			"add --guardian with the .pub file of every guardian, or with a name from holdfast guardian invite; or add --no-guardians")
-	case len(m.plan.People) == len(old.Guardians) && !slices.ContainsFunc(m.plan.People, isNewTo(old)):
-		m.plan.Threshold = cmp.Or(m.plan.Threshold, int(old.Threshold))
+	var names []string
+	for _, p := range people {
+		names = append(names, p.Name+" ("+p.Key.Short()+")")
 	}
-	if err := m.plan.CheckGuardians(); err != nil && !m.puts(setup.AskGuardians) {
-		return exit.Usagef("--guardian: %w", err)
-	}
-	return m.settleGuardians(ctx)
-}
-
-func isNewTo(old ledger.Charter) func(guardian.Public) bool {
-	return func(p guardian.Public) bool {
-		return !slices.ContainsFunc(old.Guardians, func(g ledger.Guardian) bool { return g.Key == p.Key })
-	}
+	return m.session.confirm(ctx, "Keep the guardians "+strings.Join(names, ", ")+"?")
 }
 
 func (m *mover) showRules(limit time.Duration, guarded bool) {
-	m.say("\nThese rules are the old vault's, except where a flag sets them. If the words were stolen, a thief may have changed them:")
-	m.showTimeRows()
-	m.line("  %9s  a strict hold may end this far ahead; 0: there are none", days(limit))
+	m.session.say("\nThese rules are the old vault's, except where a flag sets them. If the words were stolen, a thief may have changed them:")
+	m.session.showTimeRows()
+	m.session.line("  %9s  a strict hold may end this far ahead; 0: there are none", days(limit))
 	if m.plan.KitSkipsWaits() {
-		m.line("  but %s", situation.KitSkips(limit > 0))
+		m.session.line("  but %s", situation.KitSkips(limit > 0))
 	}
 	if guarded {
-		m.line("  the guardians approve every new operator")
+		m.session.line("  the guardians approve every new operator")
 	}
-	m.say("%s", vaultcmd.LongPastText(m.longPast()))
+	m.session.say("%s", vaultcmd.LongPastText(m.session.longPast()))
 }
 
-func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.Duration, guarded bool) error {
-	wanted, c := slices.Clone(m.plan.Chosen), m.createOptions()
-	c.StrictHolds, c.GuardedMembers = limit, guarded
-	if c.Expiry.After > 0 && old.Expiry.After > 0 {
-		c.Expiry.Newer = old.Expiry.Newer
-	}
+func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.Duration) error {
+	wanted, c := slices.Clone(m.plan.Chosen), move.InheritOptions(m.session.createOptions(), m.plan, old)
+	c.StrictHolds = limit
 	if err := m.move.Create(ctx, c, m.plan.KitFile); err != nil {
 		return err
 	}
 	m.plan.Written = m.move.Kit()
-	m.say("\nThe new vault is created, with %s. Until the switch this machine calls it %s.",
+	m.session.say("\nThe new vault is created, with %s. Until the switch this machine calls it %s.",
 		prose.Plural(len(m.plan.Chosen), "operator"), m.move.NewName)
-	m.noteMissed(wanted)
+	m.session.noteMissed(wanted)
 	return nil
 }
 
@@ -224,18 +219,18 @@ func (m *mover) announceKit(ctx context.Context) error {
 	}
 	m.announced = true
 	if err := m.plan.Written.WritePapers(m.plan.Pages, m.plan.Charter); err != nil {
-		m.Warn("a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
+		m.session.Warn("a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
 	}
 	people := m.plan.People
 	if m.plan.Start != setup.StartNew {
 		people = guarding.Serving(m.plan.Charter)
 	}
-	guarding.Appointed(ctx, m.App, m.move.NewName, people)
-	if m.JSON && m.copy == nil { // jobs may write to the new vault from now on
-		m.Emit(stepMessage{"kit", stateDone, "The new kit is written to " + m.plan.Written.File + ". Print it now, and keep the old one too.", m.papersOf(m.plan.Charter)})
+	guarding.Appointed(ctx, m.session.App, m.move.NewName, people)
+	if m.session.JSON && m.copy == nil { // jobs may write to the new vault from now on
+		m.session.Emit(stepMessage{"kit", stateDone, "The new kit is written to " + m.plan.Written.File + ". Print it now, and keep the old one too.", m.session.papersOf(m.plan.Charter)})
 	}
-	m.say("The new kit is written. Do this now, while the data is carried:")
-	m.showTodo(m.papersOf(m.plan.Charter))
-	m.line("")
+	m.session.say("The new kit is written. Do this now, while the data is carried:")
+	m.session.showTodo(m.session.papersOf(m.plan.Charter))
+	m.session.line("")
 	return nil
 }

@@ -96,14 +96,14 @@ func (s *session) addCopy(ctx context.Context, o offsitecmd.AddOptions) error {
 // offsiteStep adds the copy that was asked for, or offers one where a single machine has all the data.
 func (s *installer) offsiteStep(ctx context.Context) {
 	switch {
-	case s.offsite.address != "":
-		if err := s.addCopy(ctx, s.offsite.options()); err != nil {
-			s.failed("offsite", "The off-site copy is NOT complete", err, curesOf(err)...)
+	case s.session.offsite.address != "":
+		if err := s.session.addCopy(ctx, s.session.offsite.options()); err != nil {
+			s.session.failed("offsite", "The off-site copy is NOT complete", err, curesOf(err)...)
 		} else {
-			s.step("offsite", stateDone, "The off-site copy follows each backup.")
+			s.session.step("offsite", stateDone, "The off-site copy follows each backup.")
 		}
 	case s.plan.OnStore() && s.plan.Own.Listen == "" && !destination.Any(s.plan.Home, s.plan.Name):
-		s.todo("offsite", "Fire or ransomware here would end all backups. Add an off-site copy. "+
+		s.session.todo("offsite", "Fire or ransomware here would end all backups. Add an off-site copy. "+
 			"One friend can keep it, with holdfast offsite keep DIR --offer SIZE. For a bucket or a disk:", health.HintOffsite)
 	}
 }

@@ -21,17 +21,17 @@ import (
 // findOldMachines lets a dry run name them, on a machine that a recovery has given access. A real run must not open
 // the vault yet: that may finish an interrupted enrolment, which the plan still has to do.
 func (s *installer) findOldMachines(ctx context.Context) {
-	if !s.timers.Dry || s.plan.Phrase == "" || !s.plan.Home.Taken(s.plan.Name) {
+	if !s.session.timers.Dry || s.plan.Phrase == "" || !s.plan.Home.Taken(s.plan.Name) {
 		return
 	}
-	s.Vault = s.plan.Name
-	v, err := s.Open(ctx)
+	s.session.Vault = s.plan.Name
+	v, err := s.session.Open(ctx)
 	if err == nil {
 		defer v.Close()
 		_, err = v.Replica.Sync(ctx)
 	}
 	if err != nil {
-		s.Warn("the vault's other machines cannot be listed: %v", err)
+		s.session.Warn("the vault's other machines cannot be listed: %v", err)
 		return
 	}
 	s.plan.Old = setup.OldMachines(ctx, v, cli.Hostname(), s.plan.Sources.Paths)
@@ -48,8 +48,7 @@ func machineText(d history.Device) string {
 // oldMachineStep comes before the first backup, which a revoked machine then cannot read. Without --revoke or a
 // person's yes it revokes none: that cannot be undone.
 func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
-	isNew := s.plan.Start == setup.StartKit || s.plan.Phrase != "" && v.Replica.History.Height(v.Replica.Device()) == 0 && len(v.Replica.History.Devices()) > 1
-	if !isNew && len(s.revoke) == 0 {
+	if !s.plan.JoinsOthers(v) && len(s.revoke) == 0 {
 		return
 	}
 	for _, ref := range s.revoke {

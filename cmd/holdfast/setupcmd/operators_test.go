@@ -14,7 +14,7 @@ import (
 )
 
 func TestNamedOperatorIsNotLeftOut(t *testing.T) {
-	var s session
+	s := session{plan: &setup.Plan{}}
 	names := []string{"bakery", "books", "cafe", "florist", "grocer"}
 	for i, name := range names {
 		s.plan.Offer.Operators = append(s.plan.Offer.Operators, setup.Operator{Key: ident.PublicKey{byte(i + 1)}, Name: name})
@@ -45,7 +45,7 @@ func TestOperatorsAreLeftOutByNameOrFingerprint(t *testing.T) {
 		"":                             everyone,
 		"yes":                          everyone,
 	} {
-		var s session
+		s := session{plan: &setup.Plan{}}
 		s.plan.Offer.Operators, s.plan.Chosen = all, all[:4]
 		err := s.leaveOut(answer)
 		if got := namesOf(s.plan.Chosen); got != want || (err != nil) != (want == everyone) {

@@ -13,6 +13,8 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/cmd/holdfast/jobcmd"
+	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/health/situation"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/ignorefile"
@@ -165,6 +167,15 @@ func (s *session) refused(err error) error {
 		return exit.WithHint(r.Err, exit.Network, awaitOperators)
 	case setup.BadConfig:
 		return s.badConfig(r.Err)
+	case setup.OtherRoutes:
+		return exit.WithHint(r.Err, exit.Usage, "leave out --mail, --webhook and --exec, or edit its [notify] table")
+	case setup.BadStore:
+		return thisstore.Explain(r.Err)
+	case setup.StoreWithoutKeys:
+		return exit.WithHint(r.Err, exit.Usage,
+			"set "+cli.EnvHome+" as before; or add --phrase-file KIT, for a gateway with --take-over; to get files back first: holdfast recover --phrase-file KIT --store DIR")
+	case setup.StoreLives:
+		return exit.WithRemedy(r.Err, exit.Usage, situation.Replace("to replace a disk and keep the backups", "OLD", "NEW"), unplugFirst())
 	}
 	return err
 }
@@ -181,7 +192,7 @@ func (s *installer) hintKitInside(file string) string {
 	quoted := shell.Quote(cli.Absolute(file))
 	for _, j := range s.plan.Draft.Jobs {
 		if setup.SourcesOfJob(j).CheckKit(file) != nil {
-			return orMove + ": " + s.command("config", "change", j.Name, "--add-exclude", quoted)
+			return orMove + ": " + s.session.command("config", "change", j.Name, "--add-exclude", quoted)
 		}
 	}
 	return orMove + " with --exclude " + quoted
@@ -194,7 +205,7 @@ func (s *installer) checkKits() error {
 			return exit.WithHint(err, exit.Usage, s.hintKitInside(file))
 		}
 	}
-	if s.plan.Start != setup.StartNew || s.puts(setup.AskKit) {
+	if s.plan.Start != setup.StartNew || s.session.puts(setup.AskKit) {
 		return nil
 	}
 	if err := s.plan.CheckNewKit(s.plan.KitFile); err != nil {

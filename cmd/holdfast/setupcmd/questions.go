@@ -14,10 +14,8 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
-	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/notify"
 	"holdfast/store/seats"
-	"holdfast/vault/jobs"
 )
 
 // question is one that this run has to settle, and that no flag has answered.
@@ -52,35 +50,35 @@ func (s *session) puts(q setup.Question) bool { return s.asks(slices.Contains(s.
 
 // decide settles every question, or fails. It makes nothing.
 func (s *installer) decide(ctx context.Context) error {
-	if err := cmp.Or(s.checkKits(), s.checkAdditions(), s.refused(s.plan.CheckRestored())); err != nil {
+	if err := cmp.Or(s.checkKits(), s.checkAdditions(), s.session.refused(s.plan.CheckRestored())); err != nil {
 		return err
 	}
 	if s.plan.Start == setup.StartNew {
-		named := !s.puts(setup.AskGuardians) || s.plan.Threshold < 2 // or else the dialogue names them, and checks
+		named := !s.session.puts(setup.AskGuardians) || s.plan.Threshold < 2 // or else the dialogue names them, and checks
 		if err := s.plan.CheckGuardians(); err != nil && named {
 			return exit.Usagef("--guardian: %w", err)
 		}
 	}
 	if s.plan.Start == setup.StartNew && !s.plan.OnStore() {
-		if err := s.survey(ctx); err != nil {
+		if err := s.session.survey(ctx); err != nil {
 			return err
 		}
 	}
-	if err := cmp.Or(s.checkTimes(), s.checkAnswerable()); err != nil {
+	if err := cmp.Or(s.session.checkTimes(), s.checkAnswerable()); err != nil {
 		return err
 	}
 	s.plan.Servers = setup.FindServers(ctx, s.plan.Sources)
 	s.plan.HasSQL = s.plan.OffersSmallChunks() && s.plan.Sources.HasDatabase(ctx)
-	if s.JSON {
+	if s.session.JSON {
 		s.findOldMachines(ctx)
-		s.Emit(s.planMessage())
+		s.session.Emit(s.planMessage())
 	}
 	steps := []func(context.Context) error{s.showExisting, s.settleSchedule, s.settleNotify}
 	if s.plan.Start == setup.StartNew {
-		steps = []func(context.Context) error{s.settleOperators, s.settleGuardians, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
+		steps = []func(context.Context) error{s.session.settleOperators, s.session.settleGuardians, s.session.settleKit, s.settleSchedule, s.settleNotify, s.session.settleTimes}
 	}
 	if s.plan.Start == setup.StartNew && s.plan.OnStore() {
-		steps = []func(context.Context) error{s.showStore, s.settleKit, s.settleSchedule, s.settleNotify, s.settleTimes}
+		steps = []func(context.Context) error{s.session.showStore, s.session.settleKit, s.settleSchedule, s.settleNotify, s.session.settleTimes}
 	}
 	steps = append(steps, s.settleDumps)
 	if s.lost.mayResume() { // the lost machine's settings may answer these
@@ -97,54 +95,39 @@ func (s *installer) decide(ctx context.Context) error {
 
 func (s *installer) checkAnswerable() error {
 	var missing []string
-	for _, q := range s.openQuestions() {
+	for _, q := range s.session.openQuestions() {
 		missing = append(missing, q.Flags)
 	}
-	takesDefaults := s.yes || s.timers.Dry || s.plan.ReviewedFile != ""
-	if len(missing) == 0 || takesDefaults || s.asks(true) {
+	takesDefaults := s.session.yes || s.session.timers.Dry || s.plan.ReviewedFile != ""
+	if len(missing) == 0 || takesDefaults || s.session.asks(true) {
 		return nil
 	}
 	return exit.WithHint(fmt.Errorf("there is no terminal to ask on, and answers are missing: %s", strings.Join(missing, "; ")), exit.Usage,
 		"add these flags, or --yes to take the defaults, which --dry-run shows; nothing was made")
 }
 
-// checkAdditions finds out early whether holdfast.toml can take what the flags ask for.
-func (s *installer) checkAdditions() (err error) {
-	d := s.plan.Draft
-	if have := unattended.RoutesOf(jobs.Setup{File: d.File, Notify: d.Notify}); len(have) > 0 {
-		if len(unattended.AddRoutes(have, s.plan.Tell.Routes(unattended.ShellFor(d.File)))) > len(have) {
-			return exit.WithHint(fmt.Errorf("%s says already who is told", d.File), exit.Usage, "leave out --mail, --webhook and --exec, or edit its [notify] table")
-		}
-	} else if s.plan.Tell.HasRoute() {
-		d, err = d.WithNotify(s.plan.Tell)
-	}
-	if err == nil && s.plan.NeedsJob() {
-		_, err = d.WithJob(s.plan.NewJob())
-	}
-	if err != nil {
-		return s.badConfig(err)
-	}
-	return nil
+func (s *installer) checkAdditions() error {
+	return s.session.refused(s.session.applying().CheckAdditions())
 }
 
 func (s *installer) showExcluded() {
 	if len(s.plan.Unlisted.Exclude) > 0 {
-		s.say("\nThe backups leave out holdfast's own keys and data:")
+		s.session.say("\nThe backups leave out holdfast's own keys and data:")
 	}
 	for _, path := range s.plan.Unlisted.Exclude {
-		s.line("  %s", path)
+		s.session.line("  %s", path)
 	}
 }
 
 // showExisting also names the flags that come too late.
 func (s *installer) showExisting(context.Context) error {
-	s.say("Vault %s exists. Setup does only what is missing.", s.plan.Name)
+	s.session.say("Vault %s exists. Setup does only what is missing.", s.plan.Name)
 	late := []string{"operator", "guardian", "threshold", "kit", "long-past", "keep-monthly", "keep-yearly"}
 	for _, t := range waitingTimes {
 		late = append(late, t.flag)
 	}
-	if late = slices.DeleteFunc(late, func(flag string) bool { return !s.given(flag) }); len(late) > 0 {
-		s.Warn("only a new vault takes --%s; holdfast vault show prints this one's rules, and holdfast vault change alters them; lowering its protection needs guardians", strings.Join(late, ", --"))
+	if late = slices.DeleteFunc(late, func(flag string) bool { return !s.session.given(flag) }); len(late) > 0 {
+		s.session.Warn("only a new vault takes --%s; holdfast vault show prints this one's rules, and holdfast vault change alters them; lowering its protection needs guardians", strings.Join(late, ", --"))
 	}
 	return nil
 }
@@ -237,17 +220,17 @@ func (s *session) askKit(ctx context.Context) error {
 }
 
 func (s *installer) settleSchedule(ctx context.Context) error {
-	if s.summarizes {
+	if s.session.summarizes {
 		return nil
 	}
-	if s.puts(setup.AskSchedule) {
-		s.line("")
-		return s.askSchedule(ctx)
+	if s.session.puts(setup.AskSchedule) {
+		s.session.line("")
+		return s.session.askSchedule(ctx)
 	}
-	if s.timers.Dry && s.plan.NeedsJob() && !s.plan.NoSchedule {
-		s.say("Backups would run %s.", s.plan.Schedule)
-	} else if s.plan.OnStore() && !s.brief && s.asks(s.plan.NeedsJob() && !s.plan.NoSchedule) {
-		s.say("Backups will run %s; --schedule sets another time.", s.plan.Schedule)
+	if s.session.timers.Dry && s.plan.NeedsJob() && !s.plan.NoSchedule {
+		s.session.say("Backups would run %s.", s.plan.Schedule)
+	} else if s.plan.OnStore() && !s.session.brief && s.session.asks(s.plan.NeedsJob() && !s.plan.NoSchedule) {
+		s.session.say("Backups will run %s; --schedule sets another time.", s.plan.Schedule)
 	}
 	return nil
 }
@@ -257,16 +240,16 @@ func (s *session) askSchedule(ctx context.Context) error {
 }
 
 func (s *installer) settleNotify(ctx context.Context) error {
-	if !s.puts(setup.AskNotify) {
+	if !s.session.puts(setup.AskNotify) {
 		return nil
 	}
 	prompt := "Who gets alarms? A mail address, a webhook URL, or Enter for no one"
-	if !s.brief {
-		s.say("\nWho is told when a backup fails, or when a deletion is requested?")
+	if !s.session.brief {
+		s.session.say("\nWho is told when a backup fails, or when a deletion is requested?")
 		prompt = "A mail address, a chat's webhook URL, or Enter for no one"
 	}
 	var answer string
-	err := s.ask(ctx, prompt, &answer, func(text string) error {
+	err := s.session.ask(ctx, prompt, &answer, func(text string) error {
 		s.plan.Tell.Webhook, s.plan.Tell.Mail = "", nil
 		if strings.Contains(text, "://") {
 			s.plan.Tell.Webhook = text
@@ -275,7 +258,7 @@ func (s *installer) settleNotify(ctx context.Context) error {
 		}
 		return s.plan.Tell.Check()
 	})
-	if err == nil && len(s.plan.Tell.Mail) > 0 && !s.given("smtp") {
+	if err == nil && len(s.plan.Tell.Mail) > 0 && !s.session.given("smtp") {
 		err = s.askMailServer(ctx)
 	}
 	return cmp.Or(err, s.checkAdditions())
@@ -283,18 +266,18 @@ func (s *installer) settleNotify(ctx context.Context) error {
 
 func (s *installer) askMailServer(ctx context.Context) error {
 	t := &s.plan.Tell
-	err := s.ask(ctx, "The mail server", &t.SMTP, func(text string) error { return notify.Config{SMTP: text}.Check() })
+	err := s.session.ask(ctx, "The mail server", &t.SMTP, func(text string) error { return notify.Config{SMTP: text}.Check() })
 	if s.plan.OnStore() {
-		s.say("If that server needs a login, give it with --smtp-user and --smtp-password-file.")
+		s.session.say("If that server needs a login, give it with --smtp-user and --smtp-password-file.")
 		return err
 	}
 	if err == nil && t.SMTP != notify.DefaultSMTP {
-		err = s.ask(ctx, "Your user name there, or Enter for none", &t.SMTPUser, func(string) error { return nil })
+		err = s.session.ask(ctx, "Your user name there, or Enter for none", &t.SMTPUser, func(string) error { return nil })
 	}
 	if err != nil || t.SMTPUser == "" {
 		return err
 	}
-	err = s.ask(ctx, "A file with the password", &t.PasswordFile, func(text string) error {
+	err = s.session.ask(ctx, "A file with the password", &t.PasswordFile, func(text string) error {
 		if text == "" {
 			return errors.New("save the password in a file that only you can read, and name that file")
 		}

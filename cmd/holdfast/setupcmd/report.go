@@ -72,44 +72,44 @@ func (s *session) command(words ...string) string {
 
 // conclude prints the summary, also after a failure: the kit has to be printed in any case.
 func (s *installer) conclude(err error) error {
-	s.left = append(s.papersLeft(), s.left...)
-	if err == nil && len(s.broken) > 0 {
+	s.session.left = append(s.session.papersLeft(), s.session.left...)
+	if err == nil && len(s.session.broken) > 0 {
 		verdict := "your files are backed up, but"
 		if len(s.plan.JobNames) == 0 {
 			verdict = "no job backs up this machine, and"
 		}
-		err = exit.WithHint(errors.New(verdict+" these steps have failed: "+strings.Join(s.broken, ", ")), exit.Attention,
+		err = exit.WithHint(errors.New(verdict+" these steps have failed: "+strings.Join(s.session.broken, ", ")), exit.Attention,
 			"fix the cause and run the same command again: it does only what is missing")
 	}
 	err = cmp.Or(err, s.copyLacks)
-	if s.JSON {
-		s.Emit(endMessage{
-			Name: s.plan.Name, Vault: s.plan.ID.String(), Complete: err == nil, Saved: s.saved, Config: s.plan.Draft.File,
-			Jobs: prose.ListOf(s.plan.JobNames), Todo: append([]todoJSON{}, s.left...),
+	if s.session.JSON {
+		s.session.Emit(endMessage{
+			Name: s.plan.Name, Vault: s.plan.ID.String(), Complete: err == nil, Saved: s.session.saved, Config: s.plan.Draft.File,
+			Jobs: prose.ListOf(s.plan.JobNames), Todo: append([]todoJSON{}, s.session.left...),
 		})
 		return err
 	}
-	if s.brief && s.saved {
-		s.say("The first snapshot of %s is saved.", prose.Some(s.plan.Sources.Paths))
+	if s.session.brief && s.session.saved {
+		s.session.say("The first snapshot of %s is saved.", prose.Some(s.plan.Sources.Paths))
 	} else {
-		s.line("")
+		s.session.line("")
 	}
 	isOpen := func(t todoJSON) bool {
 		return t.Kind == todoNotResumed || t.Kind == todoNoJob || t.Kind == todoSuddenLoss || t.Kind == todoUnfinished
 	}
-	if err == nil && !slices.ContainsFunc(s.left, isOpen) {
-		s.say("Setup is complete. To check on your backups: holdfast status")
+	if err == nil && !slices.ContainsFunc(s.session.left, isOpen) {
+		s.session.say("Setup is complete. To check on your backups: holdfast status")
 	} else {
-		s.say("Setup is NOT complete.")
+		s.session.say("Setup is NOT complete.")
 	}
-	if s.showsStoreOnTerminal() {
+	if s.session.showsStoreOnTerminal() {
 		s.showNextSteps()
 		return err
 	}
-	if len(s.left) > 0 {
-		s.say("\nWhat you still have to do:")
+	if len(s.session.left) > 0 {
+		s.session.say("\nWhat you still have to do:")
 	}
-	s.showTodo(s.left)
+	s.session.showTodo(s.session.left)
 	return err
 }
 

@@ -15,7 +15,6 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/recovery/resume"
 	"holdfast/recovery/settings"
-	"holdfast/vault"
 )
 
 // This file holds how setup finds what a lost machine did, and names what is left of it.
@@ -37,7 +36,8 @@ func defineResume(fl *pflag.FlagSet, r *setup.Request) {
 
 // resumer is the dialogue about the lost machines in one run of setup. Its rules are in setup.Successor.
 type resumer struct {
-	*session
+	session  *session
+	plan     *setup.Plan                   // the session's
 	deferred []func(context.Context) error // questions that wait until the settings were offered
 	reviewed resume.Reviewed
 	copies   []settings.Copy // that are accepted, and wait for the first backup
@@ -45,11 +45,11 @@ type resumer struct {
 
 // readResumeFlags comes before anything is made. So a script cannot accept a file that the same run has written.
 func (s *resumer) readResumeFlags() (err error) {
-	if s.from.AsOf != "" && s.from.Address == "" { // a move from a copy reads the flag itself
-		if s.plan.AsOf, err = typed.ParsePast(s.from.AsOf, s.Clock()); err != nil {
+	if s.session.from.AsOf != "" && s.session.from.Address == "" { // a move from a copy reads the flag itself
+		if s.plan.AsOf, err = typed.ParsePast(s.session.from.AsOf, s.session.Clock()); err != nil {
 			return exit.Usagef("--as-of: %w", err)
 		}
-		s.from.AsOf = ""
+		s.session.from.AsOf = ""
 	}
 	if s.plan.ReviewedFile == "" {
 		return nil
@@ -58,48 +58,25 @@ func (s *resumer) readResumeFlags() (err error) {
 		return exit.WithHint(err, exit.Usage, "name the file that an earlier holdfast setup has written for your review; nothing was made")
 	}
 	for address, file := range s.reviewed.KeyFiles {
-		if file == "" && s.offsite.address == "" {
-			file = s.offsite.keyFile
+		if file == "" && s.session.offsite.address == "" {
+			file = s.session.offsite.keyFile
 		}
 		if file != "" {
 			s.reviewed.KeyFiles[address] = typedPath(file)
 		}
 	}
-	if s.offsite.address == "" {
-		s.offsite.keyFile = ""
+	if s.session.offsite.address == "" {
+		s.session.offsite.keyFile = ""
 	}
 	return nil
 }
 
-// recallStep asks the vault what the machines did that this one may have replaced.
-func (s *session) recallStep(ctx context.Context, v *vault.Session) {
-	record, damaged := s.plan.Successor().Book().Load()
-	isNew := s.plan.Start == setup.StartKit || s.plan.Phrase != "" && v.Replica.History.Height(v.Replica.Device()) == 0
-	isFirst := len(record.Machines) == 0 && (isNew || s.plan.TakeOver || len(s.plan.Revoked) > 0)
-	if !s.plan.Recalls || !isFirst && !record.Unread && damaged == nil && s.plan.AsOf.IsZero() {
-		return
-	}
-	found, err := settings.Read(ctx, v.Catalog, s.plan.AsOf)
-	if err != nil {
-		s.failed(resumeStepName, "What the lost machine did is NOT known", err)
-		_ = s.plan.Successor().Book().Update(func(r *resume.Record) { r.Unread = true }) // the step has failed in any case
-		return
-	}
-	found = s.plan.Successor().LikelyLost(slices.DeleteFunc(found, func(m settings.Machine) bool { return m.Device == v.Replica.Device() }))
-	if len(found) == 0 && !resume.Any(s.plan.Home) {
-		return
-	}
-	if err := s.plan.Successor().Book().Remember(found); err != nil {
-		s.failed(resumeStepName, "What the lost machine did is NOT noted", err)
-	}
-}
-
 // mayResume reports whether a person may yet accept settings that answer the questions about jobs and routes.
 func (s *resumer) mayResume() bool {
-	if !s.asks(s.plan.Start != setup.StartNew) {
+	if !s.session.asks(s.plan.Start != setup.StartNew) {
 		return false
 	}
-	pending, _ := s.plan.Successor().Book().Pending() // recallStep mends the record
+	pending, _ := s.plan.Successor().Book().Pending() // setup.Run.Recall mends the record
 	return s.plan.Start == setup.StartKit || len(pending) > 0
 }
 
@@ -127,7 +104,7 @@ func (s *resumer) resumeStep(ctx context.Context) error {
 	if err := s.acceptSmaller(); err != nil {
 		return err
 	}
-	record, _ := s.plan.Successor().Book().Load() // recallStep has reported that
+	record, _ := s.plan.Successor().Book().Load() // setup.Run.Recall has reported that
 	if len(record.Machines) > 0 {
 		if err := s.plan.Successor().Book().Update(func(r *resume.Record) { s.plan.Successor().ApplyFlags(r); record = *r }); err != nil {
 			return err
@@ -147,18 +124,18 @@ func (s *resumer) resumeStep(ctx context.Context) error {
 
 // handOnStep has the first backups compared with the last ones of the machines that this one replaces in their vault.
 func (s *resumer) handOnStep() {
-	if err := s.plan.Successor().HandOn(s.writtenVault()); err != nil {
-		s.failed(resumeStepName, "The first backups are NOT compared with the lost machine's", err)
+	if err := s.plan.Successor().HandOn(s.session.writtenVault()); err != nil {
+		s.session.failed(resumeStepName, "The first backups are NOT compared with the lost machine's", err)
 	}
 }
 
 // nameLosses lists among what is still to do the folders whose first backup lacks the lost machine's files.
 func (s *resumer) nameLosses(ctx context.Context) {
-	if !s.saved || !resume.Any(s.plan.Home) {
+	if !resume.Any(s.plan.Home) {
 		return
 	}
-	a := s.part()
-	a.Vault = s.writtenVault()
+	a := s.session.part()
+	a.Vault = s.session.writtenVault()
 	v, err := a.Open(ctx)
 	if err != nil {
 		return // each backup has warned of its own loss
@@ -169,7 +146,7 @@ func (s *resumer) nameLosses(ctx context.Context) {
 	}
 	losses, _ := lossalarm.OfBackups(ctx, v)
 	for _, c := range losses {
-		s.todo(todoSuddenLoss, "Files are missing from the newest snapshot, which is the one that a recovery takes: "+c.Subject+". Next, "+c.Next)
+		s.session.todo(todoSuddenLoss, "Files are missing from the newest snapshot, which is the one that a recovery takes: "+c.Subject+". Next, "+c.Next)
 	}
 }
 
@@ -180,7 +157,7 @@ func (s *resumer) acceptSmaller() error {
 			return err
 		}
 		if !waited {
-			s.Warn("--accept-smaller: no dump of the name %s waits for its database", name)
+			s.session.Warn("--accept-smaller: no dump of the name %s waits for its database", name)
 		}
 	}
 	return nil
@@ -189,7 +166,7 @@ func (s *resumer) acceptSmaller() error {
 func (s *resumer) warnOfUnknownItems(r resume.Record) {
 	for _, id := range s.plan.Decline {
 		if id != setup.DeclineAll && !slices.ContainsFunc(r.Machines, func(l resume.Lost) bool { return slices.Contains(l.Done, id) }) {
-			s.Warn("--decline: no lost machine had the item %s", id)
+			s.session.Warn("--decline: no lost machine had the item %s", id)
 		}
 	}
 }
@@ -214,7 +191,7 @@ func (s *resumer) nameNotResumed() {
 		}
 	})
 	if err != nil {
-		s.failed(resumeStepName, "What is not resumed is NOT noted", err)
+		s.session.failed(resumeStepName, "What is not resumed is NOT noted", err)
 	}
 }
 
@@ -223,15 +200,15 @@ func (s *resumer) todoResume(l *resume.Lost, open []resume.Item) {
 		if s.plan.NoSchedule {
 			flags = append(flags, "--no-schedule")
 		}
-		return s.command(append([]string{"setup"}, flags...)...)
+		return s.session.command(append([]string{"setup"}, flags...)...)
 	}
-	s.todo(todoNotResumed, "NOT resumed from "+l.Name()+": "+resume.Titles(open)+". To be asked about each, run the first command at a terminal. "+
+	s.session.todo(todoNotResumed, "NOT resumed from "+l.Name()+": "+resume.Titles(open)+". To be asked about each, run the first command at a terminal. "+
 		"To do without them, run the second:", again(), again("--decline", setup.DeclineAll))
 	if _, err := setup.Stat(l.File); err != nil {
 		if l.File, err = s.plan.Successor().Book().WriteReview(l.Host, open); err != nil {
-			s.Warn("the file for a review cannot be written: %v", err)
+			s.session.Warn("the file for a review cannot be written: %v", err)
 			return
 		}
 	}
-	s.todo("review", "A script resumes them from a file. Review it and fill it in first:", again("--take-over", "--resume", shell.Quote(l.File)))
+	s.session.todo("review", "A script resumes them from a file. Review it and fill it in first:", again("--take-over", "--resume", shell.Quote(l.File)))
 }

@@ -20,7 +20,7 @@ import (
 // resumeReviewed takes over all that the reviewed file has, and nothing that the vault has said.
 func (s *resumer) resumeReviewed(ctx context.Context, record resume.Record) error {
 	if !s.plan.TakeOver && !slices.ContainsFunc(record.Machines, resume.Lost.IsGone) {
-		s.step(resumeStepName, stateSkipped, "%s If the old machine is gone for good, add --take-over.", rehearsal)
+		s.session.step(resumeStepName, stateSkipped, "%s If the old machine is gone for good, add --take-over.", rehearsal)
 		return nil
 	}
 	drafted := len(record.Machines) > 0 && !slices.ContainsFunc(record.Machines, func(l resume.Lost) bool { return !l.Drafted })
@@ -43,7 +43,7 @@ func (s *resumer) resumeItem(ctx context.Context, item resume.Item, drafted bool
 		keys = item.Jobs[0].Keys
 	}
 	if i := slices.IndexFunc(keys, func(k settings.Key) bool { return k.Withheld }); i >= 0 {
-		s.step(resumeStepName, stateSkipped, "Not resumed yet: %s, because %s is not filled in.", item.Title, keys[i].Name)
+		s.session.step(resumeStepName, stateSkipped, "Not resumed yet: %s, because %s is not filled in.", item.Title, keys[i].Name)
 		return nil
 	}
 	switch {
@@ -62,10 +62,10 @@ func (s *resumer) resumeItem(ctx context.Context, item resume.Item, drafted bool
 
 func (s *resumer) endItem(ctx context.Context, item resume.Item, failure error) error {
 	if failure != nil {
-		s.failed(resumeStepName, "Setup has NOT resumed "+item.Title, failure)
+		s.session.failed(resumeStepName, "Setup has NOT resumed "+item.Title, failure)
 		return ctx.Err()
 	}
-	s.step(resumeStepName, stateDone, "Resumed: %s.", item.Title)
+	s.session.step(resumeStepName, stateDone, "Resumed: %s.", item.Title)
 	return s.plan.Successor().Finish(item.ID)
 }
 
@@ -79,12 +79,12 @@ func (s *resumer) resumeRoutes(ctx context.Context, keys settings.Keys) error {
 		return err
 	}
 	routes := next.Notify.Config().Routes(unattended.ShellFor(s.plan.Draft.File))
-	if err := s.asScheduled(func() error {
-		return unattended.SendTest(ctx, s.part(), routes, unattended.TestMessage(s.plan.ID.String(), ""))
+	if err := s.session.asScheduled(func() error {
+		return unattended.SendTest(ctx, s.session.part(), routes, unattended.TestMessage(s.plan.ID.String(), ""))
 	}); err != nil {
 		return fmt.Errorf("the test message has failed: %w", err)
 	}
-	s.say("A test message was sent by %s. Check that it has arrived.", labelsOf(routes))
+	s.session.say("A test message was sent by %s. Check that it has arrived.", labelsOf(routes))
 	return s.plan.Save(next, nil)
 }
 
@@ -93,7 +93,7 @@ func (s *resumer) resumeAccessKey(ctx context.Context, old settings.AccessKey) e
 	if !isNew {
 		return err
 	}
-	s.todo("new_key", "Give the clients of access key "+k.Name+" its new ID and secret:", remote.EnvAccessKey+"="+k.ID, remote.EnvSecretKey+"="+k.Secret)
+	s.session.todo("new_key", "Give the clients of access key "+k.Name+" its new ID and secret:", remote.EnvAccessKey+"="+k.ID, remote.EnvSecretKey+"="+k.Secret)
 	return nil
 }
 
@@ -113,8 +113,8 @@ func (s *resumer) resumeCopy(ctx context.Context, old settings.Copy) error {
 		return err
 	}
 	wanted := offsiteFlags{address: address.String(), noLocks: !old.Locked}
-	if address.IsFriend() && address.SamePlace(s.offsite.destination().Address) {
-		wanted.line = s.offsite.line
+	if address.IsFriend() && address.SamePlace(s.session.offsite.destination().Address) {
+		wanted.line = s.session.offsite.line
 	} else if !address.IsFolder() {
 		wanted.keyFile = s.reviewed.KeyFiles[old.Address]
 	} else if _, err := setup.Stat(address.Folder()); err != nil { // it would be made on this machine's own disk
@@ -138,5 +138,5 @@ func (s *resumer) resumeCopy(ctx context.Context, old settings.Copy) error {
 			return exit.Usagef("--overdue-after: %w", err)
 		}
 	}
-	return s.addCopy(ctx, o)
+	return s.session.addCopy(ctx, o)
 }

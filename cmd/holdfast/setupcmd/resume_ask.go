@@ -30,26 +30,26 @@ const (
 // offerMachine shows what is open of the record's machine at an index. Only a person can accept any of it.
 func (s *resumer) offerMachine(ctx context.Context, index int, l resume.Lost) (err error) {
 	open := l.Open(s.plan.Successor().SettingsHere())
-	if !s.asks(true) { // setup is about to make jobs for the typed paths, which may be all that is open
+	if !s.session.asks(true) { // setup is about to make jobs for the typed paths, which may be all that is open
 		open = slices.DeleteFunc(open, s.plan.Successor().IsAboutToBeMade)
 	}
 	if len(open) == 0 {
 		return nil
 	}
 	s.introduce(l, open)
-	if !s.asks(true) {
+	if !s.session.asks(true) {
 		for _, item := range open {
 			s.showItem(item)
 		}
-		s.line("")
+		s.session.line("")
 		return nil
 	}
 	if !l.IsGone() {
-		if l.Replaced, err = s.confirmOr(ctx, "Is "+l.Name()+" gone for good, and does this machine replace it?", "no"); err != nil {
+		if l.Replaced, err = s.session.confirmOr(ctx, "Is "+l.Name()+" gone for good, and does this machine replace it?", "no"); err != nil {
 			return err
 		}
 		if !l.Replaced {
-			s.step(resumeStepName, stateSkipped, rehearsal)
+			s.session.step(resumeStepName, stateSkipped, rehearsal)
 			return nil
 		}
 		if err := s.plan.Successor().Book().Update(func(r *resume.Record) { r.Machines[index].Replaced = true }); err != nil {
@@ -65,19 +65,19 @@ func (s *resumer) offerMachine(ctx context.Context, index int, l resume.Lost) (e
 }
 
 func (s *resumer) introduce(l resume.Lost, open []resume.Item) {
-	s.say("\nThe machine %s%s last stored something on %s. It had: %s.", l.Name(), prose.Mark(l.Revoked, ", which is revoked,"),
+	s.session.say("\nThe machine %s%s last stored something on %s. It had: %s.", l.Name(), prose.Mark(l.Revoked, ", which is revoked,"),
 		typed.FormatTime(l.Last), resume.Titles(open))
 	if l.Drafted {
-		s.say("The vault lacks its settings, so these jobs are drafted from its snapshots. Its commands, schedules, alarm routes, off-site copies and access keys are unknown.")
+		s.session.say("The vault lacks its settings, so these jobs are drafted from its snapshots. Its commands, schedules, alarm routes, off-site copies and access keys are unknown.")
 	} else {
-		s.say("These settings date from %s. After a break-in, a thief may have written them; --as-of TIME shows earlier ones.", typed.FormatTime(l.Changed))
+		s.session.say("These settings date from %s. After a break-in, a thief may have written them; --as-of TIME shows earlier ones.", typed.FormatTime(l.Changed))
 	}
 }
 
 func (s *resumer) showItem(item resume.Item) {
-	s.line("")
+	s.session.line("")
 	for _, line := range item.Lines() {
-		s.line("  %s", line)
+		s.session.line("  %s", line)
 	}
 }
 
@@ -87,7 +87,7 @@ func (s *resumer) showReviewed() {
 	if len(items) == 0 {
 		return
 	}
-	s.say("\nTo be resumed from %s: %s.", s.plan.ReviewedFile, resume.Titles(items))
+	s.session.say("\nTo be resumed from %s: %s.", s.plan.ReviewedFile, resume.Titles(items))
 	for _, item := range items {
 		s.showItem(item)
 	}
@@ -99,7 +99,7 @@ func (s *resumer) offerItem(ctx context.Context, item resume.Item, drafted bool)
 	}
 	s.showItem(item)
 	answer := answerLater
-	err := s.ask(ctx, "Resume "+item.Title+"? Type yes, later or never", &answer, func(text string) error {
+	err := s.session.ask(ctx, "Resume "+item.Title+"? Type yes, later or never", &answer, func(text string) error {
 		if !slices.Contains([]string{answerYes, "y", answerLater, "no", "n", answerNever}, strings.ToLower(text)) {
 			return errors.New("type yes, later or never")
 		}
@@ -109,14 +109,14 @@ func (s *resumer) offerItem(ctx context.Context, item resume.Item, drafted bool)
 	case err != nil:
 		return err
 	case answer == answerNever:
-		s.step(resumeStepName, stateSkipped, "Declined: %s.", item.Title)
+		s.session.step(resumeStepName, stateSkipped, "Declined: %s.", item.Title)
 		return s.plan.Successor().Finish(item.ID)
 	case answer != answerYes && answer != "y":
 		return nil
 	}
 	if len(item.Jobs) > 0 && item.Jobs[0].Stream() != "" {
-		if loaded, err := s.confirmOr(ctx, "Have you loaded its last dump into the database?", "no"); !loaded {
-			s.step(resumeStepName, stateSkipped, "Load it first, or the dump of an empty database would become the newest.")
+		if loaded, err := s.session.confirmOr(ctx, "Have you loaded its last dump into the database?", "no"); !loaded {
+			s.session.step(resumeStepName, stateSkipped, "Load it first, or the dump of an empty database would become the newest.")
 			return err
 		}
 	}
@@ -139,11 +139,11 @@ func (s *resumer) askSecrets(ctx context.Context, keys settings.Keys) (_ setting
 		var answer string
 		switch {
 		case k.Withheld:
-			s.say("The value of %s was not stored, because it may hold a secret.%s", k.Name,
+			s.session.say("The value of %s was not stored, because it may hold a secret.%s", k.Name,
 				prose.Mark(len(k.Values) > 0, " It began with "+visible.Text(strings.Join(k.Values, " "))))
 			answer, err = s.askWithheld(ctx, k.Name)
 		case k.IsRoute() && strings.HasSuffix(k.Name, "-file") && checkSecretFile(strings.Join(k.Values, "")) != nil:
-			err = s.ask(ctx, "A file with the secret for "+k.Name+", or Enter for later", &answer, checkSecretFile)
+			err = s.session.ask(ctx, "A file with the secret for "+k.Name+", or Enter for later", &answer, checkSecretFile)
 			answer = prose.Mark(answer != "", typedPath(answer))
 		}
 		switch {
@@ -164,7 +164,7 @@ func (s *resumer) askSecrets(ctx context.Context, keys settings.Keys) (_ setting
 func (s *resumer) askWithheld(ctx context.Context, key string) (answer string, err error) {
 	isURL := key == "notify.webhook" || strings.HasPrefix(key, "notify.ping-")
 	for {
-		err = s.AskHidden(ctx, "Type it, "+answerNone+" to do without, or Enter for later", func(text string) error {
+		err = s.session.AskHidden(ctx, "Type it, "+answerNone+" to do without, or Enter for later", func(text string) error {
 			answer = strings.TrimSpace(text)
 			return nil
 		})
@@ -174,7 +174,7 @@ func (s *resumer) askWithheld(ctx context.Context, key string) (answer string, e
 		if notify.CheckURL(answer) == nil {
 			return answer, nil
 		}
-		s.say("That is no URL. It begins with https://.")
+		s.session.say("That is no URL. It begins with https://.")
 	}
 }
 

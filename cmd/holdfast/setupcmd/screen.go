@@ -22,7 +22,7 @@ func (s *session) showsStoreOnTerminal() bool {
 
 // fitsOneScreen reports whether this run is that person's first.
 func (s *installer) fitsOneScreen() bool {
-	return s.showsStoreOnTerminal() && s.plan.Start == setup.StartNew && !s.plan.StartOver && !s.timers.Dry
+	return s.session.showsStoreOnTerminal() && s.plan.Start == setup.StartNew && !s.plan.StartOver && !s.session.timers.Dry
 }
 
 // isRoutine reports whether the rules, the result or a next step say all that matters about a step.
@@ -85,24 +85,24 @@ func urgency(kind string) int {
 
 // showNextSteps lists what is left, gravest first. The two steps for the kit are shown as one.
 func (s *installer) showNextSteps() {
-	steps := slices.DeleteFunc(slices.Clone(s.left), func(t todoJSON) bool {
-		comesWithSchedule := t.Kind == "run_drill" && slices.Contains(s.broken, "schedule")
+	steps := slices.DeleteFunc(slices.Clone(s.session.left), func(t todoJSON) bool {
+		comesWithSchedule := t.Kind == "run_drill" && slices.Contains(s.session.broken, "schedule")
 		return t.Kind == "delete_kit" || comesWithSchedule
 	})
 	slices.SortStableFunc(steps, func(a, b todoJSON) int { return cmp.Compare(urgency(a.Kind), urgency(b.Kind)) })
 	if len(steps) > 0 {
-		s.say("What you still have to do:")
+		s.session.say("What you still have to do:")
 	}
 	for i, t := range steps {
 		switch t.Kind {
 		case "print_kit":
-			s.showNumbered(i+1, "Print the kit, the key to your data, and keep it in another building:", t.Items)
-			s.line("   %s", s.Hints.Complete("Then remove it from this machine: holdfast vault paper --printed"))
+			s.session.showNumbered(i+1, "Print the kit, the key to your data, and keep it in another building:", t.Items)
+			s.session.line("   %s", s.session.Hints.Complete("Then remove it from this machine: holdfast vault paper --printed"))
 		case "offsite":
-			s.showNumbered(i+1, "Fire or ransomware here would end all backups. Keep a copy at a friend, "+
+			s.session.showNumbered(i+1, "Fire or ransomware here would end all backups. Keep a copy at a friend, "+
 				"in a bucket or on a disk. To see how: holdfast offsite add --help", nil)
 		default:
-			s.showNumbered(i+1, t.Message, t.Items)
+			s.session.showNumbered(i+1, t.Message, t.Items)
 		}
 	}
 }

@@ -80,9 +80,9 @@ func Command(a *cli.App) *cobra.Command {
 			"Exit code 8 means that the backup is saved, but another step has failed.",
 		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
-			shared := &session{App: a, flags: f, cmd: c, plan: setup.Plan{Request: request}}
-			s := &installer{session: shared, lost: &resumer{session: shared}}
-			s.timers.Lingers = true // scheduleStep sees to it
+			shared := &session{App: a, flags: f, cmd: c, plan: &setup.Plan{Request: request}}
+			s := &installer{session: shared, plan: shared.plan, lost: &resumer{session: shared, plan: shared.plan}}
+			shared.timers.Lingers = true // scheduleStep sees to it
 			return s.run(c.Context(), paths)
 		},
 	}
@@ -147,7 +147,7 @@ type session struct {
 	*cli.App
 	flags
 	cmd  *cobra.Command
-	plan setup.Plan
+	plan *setup.Plan
 	report
 
 	moving     *mover            // nil unless setup has begun a move that has yet to switch
@@ -158,7 +158,8 @@ type session struct {
 
 // installer is one run of holdfast setup.
 type installer struct {
-	*session
+	session   *session
+	plan      *setup.Plan // the session's
 	lost      *resumer
 	copyLacks error // see mover.errUnfinished
 }
@@ -187,37 +188,37 @@ func (s *installer) run(ctx context.Context, paths []string) error {
 	if done, err := s.startMove(ctx, paths); done || err != nil {
 		return err
 	}
-	if err := s.read(ctx, paths); err != nil {
+	if err := s.session.read(ctx, paths); err != nil {
 		return err
 	}
-	if err := s.findVault(ctx); err != nil {
+	if err := s.session.findVault(ctx); err != nil {
 		return err
 	}
 	if s.plan.Start == setup.StartNew && !s.plan.StartOver && len(paths) == 0 {
-		return needsPaths(s.cmd, paths)
+		return needsPaths(s.session.cmd, paths)
 	}
-	s.brief = s.fitsOneScreen()
+	s.session.brief = s.fitsOneScreen()
 	if err := s.decide(ctx); err != nil {
 		return err
 	}
-	if s.timers.Dry {
+	if s.session.timers.Dry {
 		s.lost.showReviewed()
-		unattended.SayDry(s.App)
+		unattended.SayDry(s.session.App)
 		return nil
 	}
-	unlock, err := s.lock(ctx)
+	unlock, err := s.session.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	if !s.plan.NoSchedule {
-		unattended.FollowProgram(ctx, s.App)
+		unattended.FollowProgram(ctx, s.session.App)
 	}
 	wanted := slices.Clone(s.plan.Chosen)
-	if err := s.vaultStep(ctx); err != nil {
+	if err := s.session.vaultStep(ctx); err != nil {
 		return err
 	}
-	s.noteMissed(wanted)
+	s.session.noteMissed(wanted)
 	s.tellGuardians(ctx)
 	err = s.laterSteps(ctx)
 	s.lost.nameNotResumed()

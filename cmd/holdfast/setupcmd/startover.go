@@ -3,8 +3,6 @@ package setupcmd
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 
 	"holdfast/app/move"
 	"holdfast/app/setup"
@@ -15,15 +13,11 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
-	"holdfast/node/ownstore"
-	"holdfast/store/seats"
 )
 
 // This file holds --start-over: a new store and a new vault on a machine whose disks are dead.
 
-// planStartOver finds the store that is to be given up. There is none if an earlier run has done that.
-//
-// SPEC: Only `--start-over` gives a store up; `--yes` never does.
+// planStartOver checks the flags, and plans the new store if one is to be given up.
 func (s *session) planStartOver() error {
 	if len(s.plan.Store) == 0 {
 		return exit.Usagef("--start-over needs --store with a folder on the new disk")
@@ -31,33 +25,24 @@ func (s *session) planStartOver() error {
 	if s.plan.Phrase != "" {
 		return exit.Usagef("--start-over makes a new vault with a new kit, and excludes --phrase-file")
 	}
-	l, err := seats.Load(s.plan.Home.Dir)
-	if errors.Is(err, seats.ErrNone) || err == nil && s.namesWorking(l) {
-		return nil
-	} else if err != nil {
-		return err
+	var paths []string
+	for _, given := range s.plan.Store {
+		path, _ := thisstore.PathOf(given) // the plan of the new store reports an empty one
+		paths = append(paths, path)
 	}
-	unplug := remedy.Remedy{Kind: situation.StartOver, Text: "to give up a broken disk, unplug it first", Destroys: true}
-	if store := situation.OfProfile(s.plan.Home, s.VaultRef()); !store.Readable() && store.Salvageable() != nil {
-		return exit.WithRemedy(fmt.Errorf("nothing was given up, because the backups may still be readable: %s", store.Cause()), exit.Usage,
-			append(store.Next(), unplug)...)
+	err := s.plan.FindDead(paths, s.VaultRef())
+	if e, isSalvageable := errors.AsType[setup.SalvageableError](err); isSalvageable {
+		return exit.WithRemedy(err, exit.Usage, append(e.Store.Next(), unplugFirst())...)
 	}
-	if err := setup.CheckStartOver(s.plan.Home, l); err != nil {
-		return exit.WithRemedy(fmt.Errorf("nothing was given up: %w", err), exit.Usage,
-			situation.Replace("to replace a disk and keep the backups", "OLD", "NEW"), unplug)
+	if err != nil || !s.plan.GivesUp() {
+		return s.refused(err)
 	}
-	s.plan.Dead = l
 	s.plan.Own, err = s.folders().PlanAnew(s.App)
 	return err
 }
 
-// namesWorking reports whether --store names only working folders of a store, as when the command is repeated.
-func (s *session) namesWorking(l seats.Layout) bool {
-	return !slices.ContainsFunc(s.plan.Store, func(given string) bool {
-		path, _ := thisstore.PathOf(given) // the plan reports an empty one
-		f, known := ownstore.FolderAt(l, path)
-		return !known || ownstore.CheckFolder(l, f) != nil
-	})
+func unplugFirst() remedy.Remedy {
+	return remedy.Remedy{Kind: situation.StartOver, Text: "to give up a broken disk, unplug it first", Destroys: true}
 }
 
 func (s *session) showStartOver() {
@@ -92,13 +77,13 @@ func (s *session) giveUpStep(ctx context.Context) error {
 // succeedStep hands the new vault what this machine kept for the old one.
 func (s *installer) succeedStep(ctx context.Context) {
 	last, found := setup.LastPredecessor(s.plan.Home)
-	if !s.plan.StartOver || !found {
+	if !found {
 		return
 	}
 	for _, text := range (move.Succession{Home: s.plan.Home, Old: last.Vault, New: s.plan.ID}).Rebind(ctx) {
-		s.Warn("%s", text)
+		s.session.Warn("%s", text)
 	}
 	if err := last.HandKeysTo(s.plan.Home, s.plan.Name); err != nil {
-		s.Warn("the new vault lacks the old one's access keys: %v", err)
+		s.session.Warn("the new vault lacks the old one's access keys: %v", err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 // scheduled ends the step for a job that has its timer. A user's systemd runs it after a logout only with lingering.
 func (s *installer) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, st state) {
-	t, _ := book.State(j.Name, s.Clock())
+	t, _ := book.State(j.Name, s.session.Clock())
 	ofUser := t.User && timer.Scheduler(t.Scheduler) == timer.Systemd
 	if ofUser {
 		if err := timer.Linger(ctx); err != nil {
@@ -27,12 +27,12 @@ func (s *installer) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, s
 		if !slices.Contains(trouble.Jobs, j.Name) || trouble.Fault == timer.NoLingering {
 			continue
 		}
-		s.step("schedule", st, "Backups are set for %s, but will NOT start: %s.", j.Schedule, trouble.Cause)
+		s.session.step("schedule", st, "Backups are set for %s, but will NOT start: %s.", j.Schedule, trouble.Cause)
 		s.todoOnce("start_scheduler", "No backup starts by itself: "+trouble.Cause+". To change that:", trouble.Next)
-		s.idle = true
+		s.session.idle = true
 		return
 	}
-	s.step("schedule", st, "Backups run %s.", j.Schedule)
+	s.session.step("schedule", st, "Backups run %s.", j.Schedule)
 	if home, _ := os.UserHomeDir(); ofUser && mounts.ComesWithLogin(home) { // the timer was installed below it
 		s.todoOnce("repair_at_login", "Your home folder seems to be unlocked only when you log in. After a reboot, no backup runs until then. "+
 			"To start the timers at each login:", "echo '"+timeralarm.RepairCommand+" --quiet >/dev/null' >>~/.profile")
@@ -43,17 +43,17 @@ func (s *installer) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, s
 func (s *installer) cannotLinger(ctx context.Context, why error) {
 	verdict := "Backups stop when you log out"
 	if timer.UserSystemdIsOff(ctx) {
-		verdict, s.idle = "Backups do NOT start yet", true
+		verdict, s.session.idle = "Backups do NOT start yet", true
 	}
-	s.step("schedule", stateFailed, "%s: %s", verdict, prose.Cut(prose.OneLine(why.Error()), 400))
-	s.broken = append(s.broken, "schedule")
+	s.session.step("schedule", stateFailed, "%s: %s", verdict, prose.Cut(prose.OneLine(why.Error()), 400))
+	s.session.broken = append(s.session.broken, "schedule")
 	s.todoOnce("fix_schedule", verdict+". An administrator must run this once:", timer.LingerCommand())
 }
 
 // todoOnce is todo for a step that each job repeats.
 func (s *installer) todoOnce(kind, text string, items ...string) {
-	if !slices.ContainsFunc(s.left, func(t todoJSON) bool { return t.Kind == kind }) {
-		s.todo(kind, text, items...)
+	if !slices.ContainsFunc(s.session.left, func(t todoJSON) bool { return t.Kind == kind }) {
+		s.session.todo(kind, text, items...)
 	}
 }
 

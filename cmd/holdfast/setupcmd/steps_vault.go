@@ -8,7 +8,6 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
-	"holdfast/ledger"
 	"holdfast/vault"
 )
 
@@ -53,35 +52,42 @@ func (s *session) createOptions() vault.CreateOptions {
 	return c
 }
 
-// openSteps are the steps that look into the vault.
+// openSteps takes the steps that look into the vault.
 func (s *session) openSteps(ctx context.Context) error {
 	v, err := s.Open(ctx)
 	if err != nil {
 		return err
 	}
 	defer v.Close()
-	s.plan.ID, s.plan.Charter, s.plan.Full = v.Replica.Vault(), v.Replica.Charter(), v.Replica.Rights() == ledger.Full
-	if s.plan.Written.Vault != s.plan.ID {
-		s.plan.Written = setup.Written{}
+	for _, step := range s.plan.Opened(v) {
+		if err := s.takeInVault(ctx, v, step); err != nil {
+			return err
+		}
 	}
-	s.kitStep()
-	if _, err := v.Replica.Sync(ctx); err != nil {
-		return err
-	}
-	if s.plan.Start == setup.StartKit {
-		thisstore.WarnOfNewerVault(s.App, s.plan.ID)
-	}
-	if s.plan.Phrase != "" {
-		vaultcmd.Inherit(ctx, s.App, s.plan.Home, s.plan.Charter.Network, s.plan.Words.Entropy.OwnerKey())
-	}
-	if s.plan.Start != setup.StartNew {
-		s.warnOfLateTimes(v.Replica.Charter())
-	}
-	s.oldMachineStep(ctx, v)
-	s.recallStep(ctx, v)
-	s.guardStep(ctx, v)
 	s.plan.Charter = v.Replica.Charter()
 	return nil
+}
+
+func (s *session) takeInVault(ctx context.Context, v *vault.Session, step setup.VaultStep) (err error) {
+	switch step {
+	case setup.WritePages:
+		s.kitStep()
+	case setup.SyncLedger:
+		_, err = v.Replica.Sync(ctx)
+	case setup.WarnOfNewer:
+		thisstore.WarnOfNewerVault(s.App, s.plan.ID)
+	case setup.InheritFromKit:
+		vaultcmd.Inherit(ctx, s.App, s.plan.Home, s.plan.Charter.Network, s.plan.Words.Entropy.OwnerKey())
+	case setup.WarnOfTimes:
+		s.warnOfLateTimes(v.Replica.Charter())
+	case setup.SettleOld:
+		s.oldMachineStep(ctx, v)
+	case setup.RecallLost:
+		s.applying().Recall(ctx, v)
+	case setup.GuardMembers:
+		s.guardStep(ctx, v)
+	}
+	return err
 }
 
 // kitStep writes the pages only until the job exists: later, a missing one has been printed and deleted.

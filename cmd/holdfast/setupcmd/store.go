@@ -3,15 +3,10 @@ package setupcmd
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
 
 	"holdfast/app/setup"
-	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
-	"holdfast/ledger"
-	"holdfast/node/ownstore"
 	"holdfast/store/seats"
 )
 
@@ -38,53 +33,18 @@ func (s *session) useStore(ctx context.Context) (err error) {
 	if len(s.plan.Store) == 0 || s.plan.GivesUp() {
 		return nil
 	}
-	if err := s.checkStoreFits(); err != nil || s.plan.Own.New {
+	err = s.refused(s.plan.CheckStoreFits())
+	if err == nil && s.plan.Words != nil {
+		err = thisstore.CheckKit(s.plan.Own, *s.plan.Words)
+	}
+	if err != nil || s.plan.Own.New {
 		return err
 	}
-	if err := s.checkStoreWritable(); err != nil || s.timers.Dry {
-		return err
+	if err := s.plan.CheckStoreWritable(); err != nil || s.timers.Dry {
+		return s.refused(err)
 	}
 	s.plan.Addrs, err = s.folders().Apply(ctx, s.App)
 	return err
-}
-
-// checkStoreFits refuses folders that belong neither to the machine's vault nor to the kit's.
-func (s *session) checkStoreFits() error {
-	names, err := s.plan.Home.Names()
-	if err != nil {
-		return err
-	}
-	isInStore := func(name string) bool {
-		p, _ := s.plan.Home.Load(name) // a damaged profile is in no store
-		first, _ := p.FirstCharter()
-		return first.Network == s.plan.Own.Network()
-	}
-	switch {
-	case len(names) > 0 && !slices.ContainsFunc(names, isInStore):
-		return thisstore.Explain(fmt.Errorf("%w, with its vault %s", ownstore.ErrJoined, names[0]))
-	case s.plan.Words != nil:
-		return thisstore.CheckKit(s.plan.Own, *s.plan.Words)
-	case s.plan.Own.Adopted && len(names) == 0:
-		return exit.WithHint(fmt.Errorf("the folders hold a store already, but %s lacks its keys", s.plan.Home.Dir), exit.Usage,
-			"set "+cli.EnvHome+" as before; or add --phrase-file KIT, for a gateway with --take-over; to get files back first: holdfast recover --phrase-file KIT --store DIR")
-	}
-	return nil
-}
-
-// checkStoreWritable names a missing disk at once, where no other machine can make up for it.
-func (s *session) checkStoreWritable() error {
-	if err := ownstore.CheckRunnable(s.plan.Own.Layout); err != nil {
-		return thisstore.Explain(err)
-	}
-	if s.plan.Own.Listen != "" || len(ownstore.Present(s.plan.Own.Layout)) >= ledger.Quorum(seats.Count) {
-		return nil
-	}
-	for _, f := range s.plan.Own.Folders {
-		if err := ownstore.CheckFolder(s.plan.Own.Layout, f); err != nil {
-			return thisstore.Explain(err)
-		}
-	}
-	return nil
 }
 
 // storeStep makes the store if it is new, and starts its nodes.

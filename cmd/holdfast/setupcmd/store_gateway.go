@@ -36,16 +36,19 @@ var churnTimes = map[int]string{setup.Retention: "0", setup.Trash: "10min", setu
 type GatewayVault struct{ s gatewayStart }
 
 // gatewayStart is the part of setup that a gateway runs.
-type gatewayStart struct{ *session }
+type gatewayStart struct {
+	session *session
+	plan    *setup.Plan // the session's
+}
 
 // NewGatewayVault returns one with setup's defaults.
 func NewGatewayVault() GatewayVault {
-	s := gatewayStart{&session{cmd: &cobra.Command{}}}
+	s := &session{cmd: &cobra.Command{}, plan: &setup.Plan{}}
 	s.define(s.cmd, &s.plan.Request)
 	s.cmd.Flags().BoolVar(&s.plan.Churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, the long past and the alarm for losses")
 	s.cmd.Flags().BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
 	s.cmd.Flags().BoolVar(&s.offsite.further, destination.FurtherFlag, false, "begin a further vault although the off-site copy holds an earlier one")
-	return GatewayVault{s}
+	return GatewayVault{gatewayStart{s, s.plan}}
 }
 
 // Flags lends setup's flags for a new vault to another command, and returns their names.
@@ -55,7 +58,7 @@ func (g GatewayVault) Flags(c *cobra.Command) []string {
 		names = append(names, t.flag)
 	}
 	for _, name := range names {
-		c.Flags().AddFlag(g.s.cmd.Flag(name))
+		c.Flags().AddFlag(g.s.session.cmd.Flag(name))
 	}
 	return names
 }
@@ -67,20 +70,20 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 		defer a.Divert()()
 	}
 	s := g.s
-	s.App, s.plan.Store, s.plan.Words = a, folders, words
-	s.yes, s.plan.NoSchedule = true, true
+	s.session.App, s.plan.Store, s.plan.Words = a, folders, words
+	s.session.yes, s.plan.NoSchedule = true, true
 	s.presetChurn()
 	if err := folders.PrepareVolume(a); err != nil {
 		return false, err
 	}
-	if err := s.read(ctx, nil); err != nil {
+	if err := s.session.read(ctx, nil); err != nil {
 		return false, err
 	}
 	if move.IsFilling(s.plan.Home) {
 		return false, exit.WithHint(errors.New("the store is not yet filled from the off-site copy, so nothing is served"), exit.Usage,
 			"let holdfast vault move --from-offsite finish; if it was interrupted, run it again")
 	}
-	if err := s.findVault(ctx); err != nil {
+	if err := s.session.findVault(ctx); err != nil {
 		return false, err
 	}
 	if s.plan.Start == setup.StartExisting {
@@ -102,7 +105,7 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 
 // checkNewCopy goes by the vault, because a start may leave out the --churn with which that was made.
 func (s gatewayStart) checkNewCopy() error {
-	if s.offsite.address == "" || s.plan.Charter.Retention > 0 {
+	if s.session.offsite.address == "" || s.plan.Charter.Retention > 0 {
 		return nil
 	}
 	p, err := s.plan.Home.Load(s.plan.Name)
@@ -110,14 +113,14 @@ func (s gatewayStart) checkNewCopy() error {
 		return err
 	}
 	known, _ := destination.Open(s.plan.Home, p).List() // a copy whose record cannot be read is added anew
-	return s.offsite.check(!s.offsite.isAmong(known))
+	return s.session.offsite.check(!s.session.offsite.isAmong(known))
 }
 
 // addGatewayCopy leaves the copying to the gateway. A provider that is away does not keep it from serving.
 //
 // A copy that a gateway was started with is an alarm until it is added, and each run tries again.
 func (s gatewayStart) addGatewayCopy(ctx context.Context) error {
-	if s.offsite.address == "" {
+	if s.session.offsite.address == "" {
 		return nil
 	}
 	p, err := s.plan.Home.Load(s.plan.Name)
@@ -126,19 +129,19 @@ func (s gatewayStart) addGatewayCopy(ctx context.Context) error {
 	}
 	book := destination.Open(s.plan.Home, p)
 	if err := s.askForCopy(book); err != nil {
-		s.Warn("the request for an off-site copy cannot be saved: %v", err)
+		s.session.Warn("the request for an off-site copy cannot be saved: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, offsiteTime)
 	defer cancel()
-	if err = s.offsite.destination().VetAsked(ctx, s.App, s.plan.Home, p); err == nil {
-		o := s.offsite.options()
+	if err = s.session.offsite.destination().VetAsked(ctx, s.session.App, s.plan.Home, p); err == nil {
+		o := s.session.offsite.options()
 		o.NoCopy = true
-		err = s.addCopy(ctx, o)
+		err = s.session.addCopy(ctx, o)
 	}
 	if err != nil {
-		s.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, offsitecmd.NoteNotAdded(book, err)))
-	} else if s.offsite.further {
-		s.Warn("remove --%s now: with it, a start on a lost volume would serve empty buckets", destination.FurtherFlag)
+		s.session.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, offsitecmd.NoteNotAdded(book, err)))
+	} else if s.session.offsite.further {
+		s.session.Warn("remove --%s now: with it, a start on a lost volume would serve empty buckets", destination.FurtherFlag)
 	}
 	return nil
 }
@@ -151,7 +154,7 @@ func (f offsiteFlags) destination() fromcopy.Destination {
 // askForCopy notes the copy before it is tried, so that no crash and no start without the flag forgets it.
 // A restart does not end the alarm about an earlier vault.
 func (s gatewayStart) askForCopy(book destination.Book) error {
-	if known, _ := book.List(); s.offsite.isAmong(known) {
+	if known, _ := book.List(); s.session.offsite.isAmong(known) {
 		return nil
 	}
 	asked := s.askedCopy()
@@ -163,8 +166,8 @@ func (s gatewayStart) askForCopy(book destination.Book) error {
 }
 
 func (s gatewayStart) askedCopy() destination.Asked {
-	f := s.offsite
-	asked := destination.Asked{Address: f.destination().Address, Line: f.line, NoLocks: f.noLocks, Further: f.further, Since: s.Clock()}
+	f := s.session.offsite
+	asked := destination.Asked{Address: f.destination().Address, Line: f.line, NoLocks: f.noLocks, Further: f.further, Since: s.session.Clock()}
 	asked.WayBack = "holdfast vault move --from-offsite " + shell.Quote(f.address)
 	if f.keyFile != "" && f.keyFile != "-" {
 		asked.KeyFile = f.keyFile
@@ -181,17 +184,17 @@ func (s gatewayStart) askedCopy() destination.Asked {
 //
 // SPEC: A first start refuses if its destination holds a vault already.
 func (s gatewayStart) checkFirstStart(ctx context.Context) error {
-	if s.offsite.address == "" {
+	if s.session.offsite.address == "" {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, offsiteTime/2)
 	defer cancel()
-	switch err := s.offsite.destination().CheckEarlier(limited, s.App, s.plan.Home, ident.CID{}); {
+	switch err := s.session.offsite.destination().CheckEarlier(limited, s.session.App, s.plan.Home, ident.CID{}); {
 	case err == nil || ctx.Err() != nil:
 	case !errors.Is(err, fromcopy.ErrEarlier):
-		s.Warn("the buckets begin empty, and it is not known yet whether the off-site copy holds an earlier vault: %v", err)
-	case s.offsite.further:
-		s.Warn("%v; a further one begins empty, as --%s says", err, destination.FurtherFlag)
+		s.session.Warn("the buckets begin empty, and it is not known yet whether the off-site copy holds an earlier vault: %v", err)
+	case s.session.offsite.further:
+		s.session.Warn("%v; a further one begins empty, as --%s says", err, destination.FurtherFlag)
 	default:
 		return exit.WithHint(fmt.Errorf("this store is empty, but %w, so nothing was made", err), exit.Usage, s.askedCopy().HintEarlier())
 	}
@@ -203,9 +206,9 @@ func (s gatewayStart) presetChurn() {
 	if !s.plan.Churn {
 		return
 	}
-	s.pastPreset = longpast.Rule{}
+	s.session.pastPreset = longpast.Rule{}
 	for i, text := range churnTimes {
-		if !s.given(waitingTimes[i].flag) {
+		if !s.session.given(waitingTimes[i].flag) {
 			s.plan.Times[i] = text
 		}
 	}
@@ -216,31 +219,31 @@ func (s gatewayStart) makeGatewayVault(ctx context.Context) error {
 		if s.plan.Churn && s.plan.Span(setup.Retention) > 0 { // the vault would lose the long past, and not be one that churns
 			return exit.Usagef("--churn and --retention exclude each other")
 		}
-		if err := s.checkTimes(); err != nil {
+		if err := s.session.checkTimes(); err != nil {
 			return err
 		}
 		if err := s.checkFirstStart(ctx); err != nil {
 			return err
 		}
-		if err := cmp.Or(s.plan.CheckNewKit(s.plan.KitFile), s.showStore(ctx), s.settleTimes(ctx)); err != nil {
+		if err := cmp.Or(s.plan.CheckNewKit(s.plan.KitFile), s.session.showStore(ctx), s.session.settleTimes(ctx)); err != nil {
 			return err
 		}
-		s.say("%s", s.spaceText())
+		s.session.say("%s", s.session.spaceText())
 	}
-	unlock, err := s.lock(ctx)
+	unlock, err := s.session.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	if s.plan.Churn && s.plan.Start == setup.StartNew {
-		if err := s.folders().ApplyForChurn(ctx, s.App); err != nil {
+		if err := s.session.folders().ApplyForChurn(ctx, s.session.App); err != nil {
 			return err
 		}
 	}
-	if err := s.vaultStep(ctx); err != nil {
+	if err := s.session.vaultStep(ctx); err != nil {
 		return err
 	}
-	return s.openSteps(ctx)
+	return s.session.openSteps(ctx)
 }
 
 // recallGatewayVault is all that a later start does. It asks no node, so that the gateway starts also without them.
@@ -255,18 +258,18 @@ func (s gatewayStart) recallGatewayVault(ctx context.Context) error {
 	if known, err := replica.Cached(s.plan.Home, s.plan.Name); err == nil { // the cache may have been emptied
 		s.plan.Charter = known.Chain().Current()
 	}
-	s.warnOfLateTimes(s.plan.Charter)
+	s.session.warnOfLateTimes(s.plan.Charter)
 	isMoved := move.SourceOf(s.plan.Home, p.Vault).Vault.Defined()
 	if isMoved && s.plan.Churn && s.plan.Charter.Retention == 0 && !thisstore.EndsUploads(s.plan.Home) { // the move has made a plain store
-		if err := s.folders().ApplyForChurn(ctx, s.App); err != nil {
-			s.Warn("the store frees space more slowly than --churn promises: %v", err)
+		if err := s.session.folders().ApplyForChurn(ctx, s.session.App); err != nil {
+			s.session.Warn("the store frees space more slowly than --churn promises: %v", err)
 		}
 	}
 	if kit := keptkit.Find(s.plan.Home, p.Vault); len(kit.Files) > 0 {
 		if isMoved {
-			s.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data, but keep it as long as the old off-site copy exists")
+			s.session.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data, but keep it as long as the old off-site copy exists")
 		}
-		s.Warn("the kit is still in %s, and is lost with this machine; print it, then: holdfast vault paper --printed", kit.Page())
+		s.session.Warn("the kit is still in %s, and is lost with this machine; print it, then: holdfast vault paper --printed", kit.Page())
 	}
 	return nil
 }
@@ -274,7 +277,7 @@ func (s gatewayStart) recallGatewayVault(ctx context.Context) error {
 // churns reports whether --churn was given for a vault that has no retention, which is the mark of such a vault.
 func (s gatewayStart) churns() bool {
 	if s.plan.Churn && s.plan.Charter.Retention > 0 {
-		s.Warn("vault %s has a retention, so there is no effect from --churn; data that churns needs a store of its own", s.plan.Name)
+		s.session.Warn("vault %s has a retention, so there is no effect from --churn; data that churns needs a store of its own", s.plan.Name)
 	}
 	return s.plan.Churn && s.plan.Charter.Retention == 0
 }

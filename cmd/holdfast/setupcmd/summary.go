@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/move"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/vaultcmd"
@@ -80,12 +81,12 @@ func (s *session) confirmSetup(ctx context.Context) error {
 
 // confirmMove is a move's last question about its new vault. Limit is that of strict holds.
 func (m *mover) confirmMove(ctx context.Context, old ledger.Charter, limit time.Duration) error {
-	m.say("\nThe new vault gets the old one's rules, except where a flag sets them. If the words were stolen, a thief may have changed them.")
+	m.session.say("\nThe new vault gets the old one's rules, except where a flag sets them. If the words were stolen, a thief may have changed them.")
 	if limit > 0 {
-		m.say("A strict hold may end %s ahead; --strict-holds changes that.", days(limit))
+		m.session.say("A strict hold may end %s ahead; --strict-holds changes that.", days(limit))
 	}
-	items := []summaryItem{m.guardiansItem(old), m.kitItem(), m.longPastItem(), m.timesItem()}
-	yes, err := m.confirmSummary(ctx, items, "Create it and move?", "no")
+	items := []summaryItem{m.guardiansItem(old), m.session.kitItem(), m.session.longPastItem(), m.session.timesItem()}
+	yes, err := m.session.confirmSummary(ctx, items, "Create it and move?", "no")
 	if err == nil && !yes {
 		return vault.ErrDeclined
 	}
@@ -153,20 +154,20 @@ func (s *session) smallChunksItem() summaryItem {
 func (m *mover) guardiansItem(old ledger.Charter) summaryItem {
 	describe := func() (text string, rows []string) {
 		if len(m.plan.People) == 0 {
-			for _, risk := range m.unguardedTexts() {
+			for _, risk := range m.session.unguardedTexts() {
 				rows = append(rows, "- "+risk)
 			}
 			return "It has no guardians: people you trust, who could recover it together. So:", rows
 		}
 		for _, p := range m.plan.People {
-			rows = append(rows, fmt.Sprintf("%-16s %s%s", visible.Name(p.Name), p.Key.Short(), prose.Mark(isNewTo(old)(p), "  "+newMark)))
+			rows = append(rows, fmt.Sprintf("%-16s %s%s", visible.Name(p.Name), p.Key.Short(), prose.Mark(move.IsNewGuardian(p, old), "  "+newMark)))
 		}
 		return fmt.Sprintf("Any %d of these %d guardians can recover it, and approve a deletion%s:",
-			m.plan.Needed(), len(m.plan.People), prose.Mark(m.guardsOperators(old), " or a new operator")), rows
+			m.plan.Needed(), len(m.plan.People), prose.Mark(move.GuardsOperators(m.plan, old), " or a new operator")), rows
 	}
 	return summaryItem{describe: describe, change: func(ctx context.Context) error {
 		m.plan.People, m.plan.Guardians, m.plan.NoGuardians = nil, nil, false
 		m.plan.Threshold = 0 // the old one's if they are kept, and otherwise a majority
-		return m.keepGuardians(ctx, old)
+		return m.keepGuardians(ctx, m.move.OldGuardians(old))
 	}}
 }
