@@ -66,8 +66,12 @@ func (c client) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, c.program, append(args, "--json", "--quiet")...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = endPatience
-	cmd.Env = slices.Concat(os.Environ(), c.env, []string{"HOLDFAST_HOME=" + c.home(), "HOLDFAST_CACHE=" + c.cache()})
+	cmd.Env = c.environment()
 	return cmd
+}
+
+func (c client) environment() []string {
+	return slices.Concat(os.Environ(), c.env, []string{"HOLDFAST_HOME=" + c.home(), "HOLDFAST_CACHE=" + c.cache()})
 }
 
 // run runs one command to its end.

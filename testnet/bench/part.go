@@ -47,12 +47,28 @@ const (
 	StoreNight Part = "store-night" // unchanged backups of many tiny files, beside kopia
 	StoreS3    Part = "store-s3"    // small and large objects, beside MinIO on four drives
 	StoreStart Part = "store-start" // the time to start, and the cost of being idle
+
+	Features Part = "features" // every feature once, in a store of its own: all parts whose names begin so
+
+	FeaturesStart   Part = "features-start"   // small commands
+	FeaturesTree    Part = "features-tree"    // a dozen snapshots of small files
+	FeaturesShapes  Part = "features-shapes"  // patterns, lists of files, and one large folder
+	FeaturesLarge   Part = "features-large"   // streams, sparse images and large files
+	FeaturesS3      Part = "features-s3"      // one S3 client, beside MinIO on one drive
+	FeaturesCAR     Part = "features-car"     // CAR files, beside Kubo
+	FeaturesLibrary Part = "features-library" // the Go package
+
+	Aged Part = "aged" // the features that could grow with a vault's past, after many snapshots of many files
 )
 
 // Parts lists them all.
 func Parts() []Part {
 	parts := []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, Friend, S3}
-	return slices.Concat(parts, s3Parts(), []Part{Store, StoreSmall, StoreNight, StoreS3, StoreStart})
+	return slices.Concat(parts, s3Parts(), []Part{Store, StoreSmall, StoreNight, StoreS3, StoreStart, Features}, featureParts(), []Part{Aged})
+}
+
+func featureParts() []Part {
+	return []Part{FeaturesStart, FeaturesTree, FeaturesShapes, FeaturesLarge, FeaturesS3, FeaturesCAR, FeaturesLibrary}
 }
 
 func s3Parts() []Part { return []Part{S3Puts, S3Ranges, S3Uplinks, S3Small, S3Large, S3Keys} }
@@ -91,6 +107,9 @@ func choose(parts []Part) choice {
 	}
 	for _, p := range s3Parts() {
 		c.parts[p] = c.parts[p] || c.parts[S3]
+	}
+	for _, p := range featureParts() {
+		c.parts[p] = c.parts[p] || c.parts[Features]
 	}
 	c.file, c.tree = c.parts[Put] || c.parts[Get] || c.parts[Range], c.parts[Tree]
 	if both := c.parts[Again] || c.parts[Changed] || c.parts[Degraded]; both && !c.file && !c.tree {

@@ -13,6 +13,8 @@ import (
 	"time"
 )
 
+const resticPassword = "RESTIC_PASSWORD=bench" //nolint:gosec // it guards generated data
+
 // restic is the restic that is installed, with repositories in a folder on this disk. Nil is
 // none, with which nothing is measured.
 type restic struct {
@@ -91,27 +93,38 @@ func (c *restic) restore(ctx context.Context, r *round, s sample, args ...string
 }
 
 func (c *restic) cost(ctx context.Context, args ...string) (cost, error) {
-	env := append(os.Environ(), "RESTIC_PASSWORD=bench", "RESTIC_CACHE_DIR="+filepath.Join(c.dir, "cache"),
+	env := append(os.Environ(), resticPassword, "RESTIC_CACHE_DIR="+filepath.Join(c.dir, "cache"),
 		"RESTIC_REPOSITORY="+cmp.Or(c.server, c.dir+string(filepath.Separator))+fmt.Sprint(c.repositories))
 	return peerCost(ctx, c.program, env, args...)
 }
 
 // peerCost runs a command of another program to its end.
 func peerCost(ctx context.Context, program string, env []string, args ...string) (cost, error) {
+	return commandCost(ctx, peerCommand(ctx, program, env, args...))
+}
+
+// peerCommand prepares a command that is interrupted when the context ends.
+func peerCommand(ctx context.Context, program string, env []string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.Env, cmd.WaitDelay = env, endPatience
+	return cmd
+}
+
+// commandCost runs a prepared command to its end.
+func commandCost(ctx context.Context, cmd *exec.Cmd) (cost, error) {
+	name := filepath.Base(cmd.Path) + " " + cmd.Args[1]
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	begun := time.Now()
 	if err := cmd.Start(); err != nil {
-		return cost{}, fmt.Errorf("run %s %s: %w", filepath.Base(program), args[0], err)
+		return cost{}, fmt.Errorf("run %s: %w", name, err)
 	}
 	peak := watchPeak(cmd.Process.Pid)
 	err := cmd.Wait()
 	took := time.Since(begun)
 	if err != nil {
-		return cost{}, fmt.Errorf("run %s %s: %w: %s", filepath.Base(program), args[0], errors.Join(err, ctx.Err()), strings.TrimSpace(said.String()))
+		return cost{}, fmt.Errorf("run %s: %w: %s", name, errors.Join(err, ctx.Err()), strings.TrimSpace(said.String()))
 	}
 	return cost{seconds: took.Seconds(), cpu: cpuOf(cmd.ProcessState), memory: peak(cmd.ProcessState)}, nil
 }

@@ -46,11 +46,14 @@ func (l *lineRound) serveRestic(ctx context.Context) (*restServer, error) {
 func startRclone(ctx context.Context, dir string) (addr string, stop func(), err error) {
 	cmd := exec.Command("rclone", "serve", "restic", "--addr", "127.0.0.1:0", "--config", os.DevNull, filepath.Join(dir, "served"))
 	cmd.Env = []string{"HOME=" + dir}
-	return startServer(ctx, cmd)
+	return startServer(ctx, cmd, loopbackAddress)
 }
 
-// startServer starts a program, and returns the HOST:PORT on loopback that it prints. It is killed when ctx ends.
-func startServer(ctx context.Context, cmd *exec.Cmd) (addr string, stop func(), err error) {
+// loopbackAddress finds the HOST:PORT that a server prints.
+var loopbackAddress = regexp.MustCompile(`http://(127\.0\.0\.1:\d+)`)
+
+// startServer starts a program, and returns the first group of serving in what it prints. It is killed when ctx ends.
+func startServer(ctx context.Context, cmd *exec.Cmd, serving *regexp.Regexp) (addr string, stop func(), err error) {
 	log, err := cmd.StderrPipe()
 	if cmd.Stdout = cmd.Stderr; err == nil {
 		err = cmd.Start()
@@ -63,7 +66,6 @@ func startServer(ctx context.Context, cmd *exec.Cmd) (addr string, stop func(), 
 	tooLate := time.AfterFunc(time.Minute, cancel)
 	defer tooLate.Stop()
 	var said strings.Builder
-	serving := regexp.MustCompile(`http://(127\.0\.0\.1:\d+)`)
 	for lines := bufio.NewScanner(io.TeeReader(log, &said)); addr == "" && lines.Scan(); {
 		if m := serving.FindStringSubmatch(lines.Text()); m != nil {
 			addr = m[1]

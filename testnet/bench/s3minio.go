@@ -72,7 +72,7 @@ func (m *minIOServer) start(ctx context.Context) error {
 	if m.drives > 1 {
 		cmd.Env = append(cmd.Env, "MINIO_CI_CD=on") // its setting for tests, whose drives are on the system's disk
 	}
-	addr, stop, err := startServer(ctx, cmd)
+	addr, stop, err := startServer(ctx, cmd, loopbackAddress)
 	if err != nil {
 		return fmt.Errorf("start minio: %w", err)
 	}

@@ -30,6 +30,15 @@ type entrant func(ctx context.Context, dir string, f func(contender) error) erro
 func (b *bench) stores(ctx context.Context, run int) error {
 	steps := map[Part]func(context.Context, string) error{
 		Store: b.storeBackups, StoreSmall: b.storeSmall, StoreNight: b.storeNight, StoreS3: b.storeS3, StoreStart: b.storeStart,
+
+		FeaturesStart:   b.features((*featureRound).startRows),
+		FeaturesTree:    b.features((*featureRound).treeRows),
+		FeaturesShapes:  b.features((*featureRound).shapeRows),
+		FeaturesLarge:   b.features((*featureRound).largeRows),
+		FeaturesS3:      b.features((*featureRound).s3Rows),
+		FeaturesCAR:     b.features((*featureRound).carRows),
+		FeaturesLibrary: b.features((*featureRound).libraryRows),
+		Aged:            b.features((*featureRound).agedRows),
 	}
 	for _, part := range Parts() {
 		if !b.choice.parts[part] || steps[part] == nil {

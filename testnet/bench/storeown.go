@@ -40,8 +40,13 @@ func (m loneMachine) costWithNodes(ctx context.Context, args ...string) (cost, e
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestPatience)
 	defer cancel()
 	took, err := m.cost(ctx, args...)
-	_, stopped := m.cost(context.WithoutCancel(ctx), "store", "stop")
-	return took, errors.Join(err, stopped)
+	return took, errors.Join(err, m.stopStore(ctx))
+}
+
+// stopStore ends the nodes that a command has started, also if the context has ended.
+func (m loneMachine) stopStore(ctx context.Context) error {
+	_, err := m.cost(context.WithoutCancel(ctx), "store", "stop")
+	return err
 }
 
 // setUp makes the store and its vault, with a first backup of one small file. It installs no service and no timer.

@@ -35,17 +35,22 @@ func (b *bench) withRestic(ctx context.Context, dir string, f func(contender) er
 	})
 }
 
-// withKopia is the entrant of kopia. It compresses with zstd, as the others do, and contacts no other machine.
+// kopiaEnv keeps all of kopia's files in dir, and lets it contact no other machine.
+func kopiaEnv(dir string) []string {
+	return []string{
+		"HOME=" + dir, "KOPIA_PASSWORD=bench", "KOPIA_CHECK_FOR_UPDATES=false", "KOPIA_PERSIST_CREDENTIALS_ON_CONNECT=false",
+		"KOPIA_CONFIG_PATH=" + filepath.Join(dir, "config"), "KOPIA_CACHE_DIRECTORY=" + filepath.Join(dir, "cache"),
+		"KOPIA_LOG_DIR=" + filepath.Join(dir, "logs"),
+	}
+}
+
+// withKopia is the entrant of kopia. It compresses with zstd, as the others do.
 func (b *bench) withKopia(ctx context.Context, dir string, f func(contender) error) error {
 	program := b.findPeer("kopia")
 	if program == "" {
 		return nil
 	}
-	env := []string{
-		"HOME=" + dir, "KOPIA_PASSWORD=bench", "KOPIA_CHECK_FOR_UPDATES=false", "KOPIA_PERSIST_CREDENTIALS_ON_CONNECT=false",
-		"KOPIA_CONFIG_PATH=" + filepath.Join(dir, "config"), "KOPIA_CACHE_DIRECTORY=" + filepath.Join(dir, "cache"),
-		"KOPIA_LOG_DIR=" + filepath.Join(dir, "logs"),
-	}
+	env := kopiaEnv(dir)
 	kopia := func(ctx context.Context, args ...string) (cost, error) { return peerCost(ctx, program, env, args...) }
 	if _, err := kopia(ctx, "repository", "create", "filesystem", "--path", filepath.Join(dir, "repository")); err != nil {
 		return err

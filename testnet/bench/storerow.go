@@ -3,6 +3,7 @@ package bench
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 )
 
@@ -22,6 +23,28 @@ type StoreRow struct {
 
 // CPU is the seconds of the client and the nodes together.
 func (r StoreRow) CPU() float64 { return r.ClientCPU + r.NodesCPU }
+
+// MeanShare returns the geometric mean of holdfast's time as a share of the fastest peer's, and the number of
+// operations that have a peer.
+func MeanShare(rows []StoreRow) (mean float64, compared int) {
+	var logs float64
+	for _, own := range rows {
+		if own.Program != Holdfast {
+			continue
+		}
+		best := math.Inf(1)
+		for _, peer := range rows {
+			if peer.Op == own.Op && peer.Program != Holdfast {
+				best = min(best, peer.Seconds.Median)
+			}
+		}
+		if !math.IsInf(best, 1) {
+			logs += math.Log(own.Seconds.Median / best)
+			compared++
+		}
+	}
+	return math.Exp(logs / float64(max(1, compared))), compared
+}
 
 // storeRuns are the samples of one StoreRow.
 type storeRuns struct {

@@ -63,6 +63,9 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"are installed. In store-s3 the gateway's figures include the nodes, which run inside it.\n" +
 	"store-small repeats store with a memory budget of 256 MiB. store-night backs up --many tiny\n" +
 	"files again and again without a change, beside kopia.\n\n" +
+	"The part features times every feature once in such a store, beside restic, kopia, MinIO and\n" +
+	"Kubo. It uses --files small files, and large ones of a quarter of --size. The part aged repeats\n" +
+	"what could grow with a vault's past, after --snapshots backups of --many files.\n\n" +
 	"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."
@@ -106,8 +109,8 @@ func benchCommand(a *cli.App) *cobra.Command {
 	f.StringVar(&config.Dir, "dir", "", "parent of the scratch folder (default: the system's temporary folder)")
 	cli.SizeFlag(f, &size, "size", benchSize, "size of the incompressible file")
 	f.IntVar(&config.Files, "files", benchFiles, "number of files in the tree")
-	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the parts 'many' and 'store-night'")
-	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots that a check is measured with")
+	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the parts 'many', 'store-night' and 'aged'")
+	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots in the parts 'many' and 'aged'")
 	cli.SizeFlag(f, &lineSize, "line-size", benchLineSize, "size of the file that is backed up over the emulated line")
 	f.IntVar(&config.Grown, "grown", benchGrown, "number of backups over which the tree of the part 'grown' grows")
 	cli.SpanFlag(c, &config.RoundTrip, "round-trip", benchRoundTrip, "round trip of the nearer emulated line; the other has twice as much")

@@ -7,10 +7,10 @@ import (
 	"holdfast/testnet/bench"
 )
 
-// benchStoreMessage is printed by testnet bench for each operation and program of the parts store, store-small, store-night and store-start.
+// benchStoreMessage is printed by testnet bench for each operation and program of the parts with a store of their own.
 type benchStoreMessage struct {
 	Op         string  `json:"op"`
-	Program    string  `json:"program"` // holdfast, restic or kopia
+	Program    string  `json:"program"` // holdfast, restic, kopia, minio or ipfs
 	Runs       int     `json:"runs"`
 	Seconds    float64 `json:"seconds"` // the median
 	SecondsMin float64 `json:"seconds_min"`
@@ -41,15 +41,14 @@ func writeStore(out io.Writer, rows []bench.StoreRow) {
 	fmt.Fprint(out, "\nA store on one disk. Backups and restores count until they are flushed. CPU seconds and peak\n"+
 		"memory are those of the client, and then of the nodes.\n\n")
 	w := columns(out)
-	defer w.Flush()
 	fmt.Fprintf(w, "what\t\truns\tseconds\tmin..max\t%6s\t%6s\t%5s\tnodes\tthe store takes\n", "CPU", "nodes", "MB")
 	var own bench.StoreRow
 	for _, r := range rows {
 		var op, share string
 		if r.Program == bench.Holdfast {
 			own, op = r, r.Op
-		} else if share = fmt.Sprintf("%.2f of this time", own.Seconds.Median/r.Seconds.Median); bench.Accounted {
-			share += fmt.Sprintf(", %.2f of this CPU", own.CPU()/r.CPU())
+		} else {
+			share = shareOf(own, r)
 		}
 		if r.Fetched > 0 {
 			share = fmt.Sprintf("%.1f MB from its nodes", float64(r.Fetched)/1e6)
@@ -57,4 +56,18 @@ func writeStore(out io.Writer, rows []bench.StoreRow) {
 		fmt.Fprintf(w, "%s\t%s\t%4d\t%7.2f\t%.2f..%.2f\t%6.2f\t%6.2f\t%5s\t%5s\t%s\n", op, r.Program, r.Runs, r.Seconds.Median, r.Seconds.Min, r.Seconds.Max,
 			r.ClientCPU, r.NodesCPU, megabytes(r.ClientMem), megabytes(r.NodesMem), share)
 	}
+	w.Flush()
+	mean, compared := bench.MeanShare(rows)
+	if compared > 1 {
+		fmt.Fprintf(out, "\nIn the geometric mean of %d operations, the store takes %.2f of the fastest peer's time.\n", compared, mean)
+	}
+}
+
+// shareOf compares holdfast's row with a peer's.
+func shareOf(own, peer bench.StoreRow) string {
+	share := fmt.Sprintf("%.2f of this time", own.Seconds.Median/peer.Seconds.Median)
+	if bench.Accounted && peer.CPU() > 0 {
+		share += fmt.Sprintf(", %.2f of this CPU", own.CPU()/peer.CPU())
+	}
+	return share
 }

@@ -25,9 +25,17 @@ type StatusError int
 
 func (e StatusError) Error() string { return fmt.Sprintf("%d %s", int(e), http.StatusText(int(e))) }
 
+// Source names what a request copies.
+type Source struct {
+	Object string // /BUCKET/KEY
+	Range  string // bytes=FIRST-LAST; empty for the whole object
+}
+
 // Conn is one connection. It is for one goroutine.
 type Conn struct {
 	Header string // lines that each request carries unsigned
+	Copy   Source // what each request copies, unless it is zero
+	ETag   string // of the last response
 
 	addr    string
 	key     s3key.Key
@@ -60,7 +68,7 @@ func mac(key []byte, text string) []byte {
 
 // begin writes the head of a request, with Signature Version 4 and an unsigned body. The target is in canonical form.
 func (c *Conn) begin(method, target string, size int64) {
-	const payload, signed = "UNSIGNED-PAYLOAD", "host;x-amz-content-sha256;x-amz-date"
+	const payload = "UNSIGNED-PAYLOAD"
 	now := time.Now().UTC().Format("20060102T150405Z")
 	if !strings.HasPrefix(c.scope, now[:8]) {
 		c.scope, c.signing = now[:8]+"/us-east-1/s3/aws4_request", []byte("AWS4"+c.key.Secret)
@@ -69,7 +77,17 @@ func (c *Conn) begin(method, target string, size int64) {
 		}
 	}
 	path, query, _ := strings.Cut(target, "?")
-	headers := "host:" + c.addr + "\nx-amz-content-sha256:" + payload + "\nx-amz-date:" + now + "\n"
+	headers, signed := "host:"+c.addr+"\n", "host"
+	add := func(name, value string) {
+		if value != "" {
+			headers += name + ":" + value + "\n"
+			signed += ";" + name
+		}
+	}
+	add("x-amz-content-sha256", payload)
+	add("x-amz-copy-source", c.Copy.Object)
+	add("x-amz-copy-source-range", c.Copy.Range)
+	add("x-amz-date", now)
 	request := sha256.Sum256([]byte(strings.Join([]string{method, path, query, headers, signed, payload}, "\n")))
 	signature := mac(c.signing, fmt.Sprintf("AWS4-HMAC-SHA256\n%s\n%s\n%x", now, c.scope, request))
 	fmt.Fprintf(c.out, "%s %s HTTP/1.1\r\n%sContent-Length: %d\r\n"+
@@ -77,7 +95,7 @@ func (c *Conn) begin(method, target string, size int64) {
 		method, target, strings.ReplaceAll(headers, "\n", "\r\n")+c.Header, size, c.key.ID, c.scope, signed, signature)
 }
 
-// Do sends a request with size bytes of a body, and copies the response's body to w. Any status but 200 and 206 is a StatusError.
+// Do sends a request with size bytes of a body, and copies the response's body to w. Any status from 300 on is a StatusError.
 func (c *Conn) Do(method, target string, body io.Reader, size int64, w io.Writer) error {
 	c.begin(method, target, size)
 	err := c.conn.SetDeadline(time.Now().Add(patience))
@@ -87,15 +105,16 @@ func (c *Conn) Do(method, target string, body io.Reader, size int64, w io.Writer
 	if err = errors.Join(err, c.out.Flush()); err != nil {
 		return fmt.Errorf("%s %s: %w", method, target, err)
 	}
-	r, err := http.ReadResponse(c.in, nil)
+	r, err := http.ReadResponse(c.in, &http.Request{Method: method})
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", method, target, err)
 	}
 	defer r.Body.Close()
-	if r.StatusCode != http.StatusOK && r.StatusCode != http.StatusPartialContent {
+	if r.StatusCode >= http.StatusMultipleChoices {
 		text, _ := io.ReadAll(io.LimitReader(r.Body, 1<<10)) // the status says enough
 		return fmt.Errorf("%s %s: %w: %q", method, target, StatusError(r.StatusCode), text)
 	}
+	c.ETag = r.Header.Get("ETag")
 	_, err = io.Copy(w, r.Body)
 	return err
 }
