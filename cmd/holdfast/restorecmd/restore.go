@@ -77,7 +77,7 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"Owners and groups are restored by name, or by number if this machine does not know the name.\n" +
 			"Existing parent folders of the restored paths keep their mode, owner and times.\n\n" +
 			"--delete removes what is in the restored folders and not in the snapshot, except what the backup\n" +
-			"excluded. Snapshots from restic or version 0.1.0 do not record exclusions: repeat the backup's --exclude\n" +
+			"excluded. Some snapshots, such as those from restic, do not record that: repeat the backup's --exclude\n" +
 			"for them, or give --nothing-excluded. --dry-run lists what would be removed.\n\n" +
 			"A restore that would change the files of a running database server, or of an open SQLite database,\n" +
 			"writes nothing and exits with 11. Stop the program, or leave the database out with --exclude.\n\n" +
