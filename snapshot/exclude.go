@@ -26,9 +26,10 @@ import (
 //   - An element also matches the names that are shown as it is typed: its brackets
 //     may be characters, and its accents in either Unicode form.
 //
-// The nil Matcher means nothing.
+// The nil Matcher means nothing. Its questions are safe for concurrent use, and cheapest in the order of a walk.
 type Matcher struct {
 	patterns []pattern
+	index    atomic.Pointer[patternIndex] // made by the first question
 }
 
 type pattern struct {
@@ -60,7 +61,17 @@ func NewMatcher(exact, folded []string) (*Matcher, error) {
 }
 
 // Append adds the patterns of another Matcher after those of m.
-func (m *Matcher) Append(later *Matcher) { m.patterns = append(m.patterns, later.patterns...) }
+func (m *Matcher) Append(later *Matcher) {
+	m.patterns = append(m.patterns, later.patterns...)
+	m.index.Store(nil)
+}
+
+func (m *Matcher) indexed() *patternIndex {
+	if m.index.Load() == nil {
+		m.index.CompareAndSwap(nil, newPatternIndex(m.patterns))
+	}
+	return m.index.Load()
+}
 
 func (m *Matcher) add(s string, fold bool) error {
 	p := pattern{fold: fold, text: s, used: new(atomic.Bool)}
@@ -117,7 +128,9 @@ func caretSets(e string) string {
 func (m *Matcher) Empty() bool { return m == nil || len(m.patterns) == 0 }
 
 // Match reports whether the path is meant: the last pattern that matches decides.
-func (m *Matcher) Match(name string) bool { return m.match(name, false) }
+func (m *Matcher) Match(name string) bool {
+	return !m.Empty() && m.indexed().decide(m.indexed().at(name).matched)
+}
 
 // Excludes reports whether a walk from the root leaves a path out. Unlike with Match, a pattern
 // that takes back a folder does not take back what other patterns match inside it.
@@ -131,22 +144,36 @@ func (m *Matcher) Excludes(name string) bool {
 }
 
 // Empties reports whether a pattern such as /home/* matches any name in a folder.
-func (m *Matcher) Empties(folder string) bool {
-	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
-		name := folder + "/*"
-		if p.fold {
-			name = lower(name)
+func (m *Matcher) Empties(folder string) bool { return len(m.emptying(folder)) > 0 }
+
+// emptying returns the patterns for which Empties is true.
+func (m *Matcher) emptying(folder string) (found []int32) {
+	if m.Empty() {
+		return nil
+	}
+	for _, i := range m.indexed().at(folder + "/*").hits {
+		if p := &m.patterns[i]; !p.negated && p.lastElement() == "*" {
+			found = append(found, i)
 		}
-		return !p.negated && p.elements[len(p.elements)-1] == "*" && p.match(treepath.Split(name), true)
-	})
+	}
+	return found
 }
 
+func (p *pattern) lastElement() string { return p.elements[len(p.elements)-1] }
+
 // EmptiesFromAbove returns a pattern such as /mnt/** that matches a folder and all in it, or "".
-// A bare ** does not count: it is meant for the given folders.
+// A bare ** does not count: it is meant for the given folders. Nor does a pattern if a later one that begins
+// with !/ names something inside the folder.
 func (m *Matcher) EmptiesFromAbove(folder string) string {
-	for i, p := range m.patterns {
-		one, later := Matcher{[]pattern{p}}, Matcher{m.patterns[i+1:]}
-		if p.stars && one.Empties(folder) && !one.Empties("") && one.MatchItself(folder) && !later.selectsIn(folder) {
+	x := m.indexed()
+	at, bare := x.at(folder), m.emptying("")
+	for _, i := range m.emptying(folder) {
+		p := &m.patterns[i]
+		if !p.stars || slices.Contains(bare, i) || !slices.Contains(at.hits, i) {
+			continue
+		}
+		p.used.Store(true)
+		if x.lastGoingOn(at, backFromRoot) < int(i) {
 			return p.text
 		}
 	}
@@ -156,166 +183,38 @@ func (m *Matcher) EmptiesFromAbove(folder string) string {
 // TakesBackIn reports whether a pattern that begins with ! could match something in a folder.
 // One that is not anchored could in every folder, and counts only with unanchored.
 func (m *Matcher) TakesBackIn(folder string, unanchored bool) bool {
-	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
-		name := folder
-		if p.fold {
-			name = lower(name)
-		}
-		return p.negated && (p.anchored || unanchored) && p.below(treepath.Split(name))
-	})
-}
-
-// selectsIn reports whether a pattern that begins with !/ names something inside a folder. One that
-// names the folder itself, or one above it, brings back none of its content.
-func (m *Matcher) selectsIn(folder string) bool {
-	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
-		one := Matcher{[]pattern{p}}
-		return one.TakesBackIn(folder, false) && (p.stars || len(p.elements) > len(treepath.Split(folder)))
-	})
+	if unanchored {
+		return m.couldMatchIn(folder, backFromRoot, backAnywhere)
+	}
+	return m.couldMatchIn(folder, backFromRoot)
 }
 
 // MatchItself does not look at parents: for a walk that has left out what is in
 // excluded directories, and was told to go on in one of them.
-func (m *Matcher) MatchItself(name string) bool { return m.match(name, true) }
-
-func (m *Matcher) match(name string, whole bool) bool {
-	if m.Empty() {
-		return false
-	}
-	exact := treepath.Split(name)
-	var folded []string
-	meant := false
-	for i := range m.patterns {
-		p := &m.patterns[i]
-		if p.negated != meant && (p.negated || p.used.Load()) {
-			continue // it could not change anything
-		}
-		elements := exact
-		if p.fold {
-			if folded == nil {
-				folded = treepath.Split(lower(name))
-			}
-			elements = folded
-		}
-		if p.match(elements, whole) {
-			p.used.Store(true)
-			meant = !p.negated
-		}
-	}
-	return meant
+func (m *Matcher) MatchItself(name string) bool {
+	return !m.Empty() && m.indexed().decide(m.indexed().at(name).hits)
 }
 
 // Below reports whether something in the directory of that path could be meant.
 // It is true when in doubt.
-func (m *Matcher) Below(name string) bool {
+func (m *Matcher) Below(name string) bool { return m.couldMatchIn(name, fromRoot, anywhere) }
+
+func (m *Matcher) couldMatchIn(folder string, among ...class) bool {
 	if m.Empty() {
 		return false
 	}
-	for i := range m.patterns {
-		p := &m.patterns[i]
-		if p.negated {
-			continue
-		}
-		elements := treepath.Split(name)
-		if p.fold {
-			elements = treepath.Split(lower(name))
-		}
-		if p.below(elements) {
-			return true
-		}
-	}
-	return false
+	x := m.indexed()
+	at := x.at(folder)
+	return slices.ContainsFunc(among, func(c class) bool { return x.couldMatchIn(at, c) })
 }
 
-// match tries the pattern at every place where it may begin.
-func (p *pattern) match(elements []string, whole bool) bool {
-	if p.anchored {
-		return p.matchFrom(elements, whole)
-	}
-	for i := range elements {
-		if p.matchFrom(elements[i:], whole) {
-			return true
-		}
-	}
-	return false
-}
-
-// matchFrom reports whether the pattern matches the first elements: the whole of
-// them, or also fewer.
-func (p *pattern) matchFrom(elements []string, whole bool) bool {
-	if p.stars {
-		return p.matchStars(elements, whole)
-	}
-	if len(p.elements) > len(elements) || whole && len(p.elements) < len(elements) {
-		return false
-	}
-	for i, pat := range p.elements {
-		if !p.matches(pat, elements[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-// matchStars does the same with **. It keeps the set of pattern positions that are
-// reached, so that many ** cost no more than one.
-func (p *pattern) matchStars(elements []string, whole bool) bool {
-	pat := p.elements
-	at := make([]bool, len(pat)+1)
-	at[0] = true
-	open(pat, at)
-	for _, e := range elements {
-		if at[len(pat)] && !whole {
-			return true
-		}
-		next := make([]bool, len(pat)+1)
-		alive := false
-		for i, here := range at[:len(pat)] {
-			switch {
-			case !here:
-			case pat[i] == "**":
-				next[i], alive = true, true
-			case p.matches(pat[i], e):
-				next[i+1], alive = true, true
-			}
-		}
-		if !alive {
-			return false
-		}
-		open(pat, next)
-		at = next
-	}
-	return at[len(pat)]
-}
-
-// open moves over every ** that is reached: it may stand for nothing.
-func open(pat []string, at []bool) {
-	for i, e := range pat {
-		if at[i] && e == "**" {
-			at[i+1] = true
-		}
-	}
-}
-
-func (p *pattern) below(elements []string) bool {
-	if !p.anchored {
-		return true
-	}
-	for i, e := range elements {
-		if i >= len(p.elements) || p.elements[i] == "**" {
-			return true
-		}
-		if !p.matches(p.elements[i], e) {
-			return false
-		}
-	}
-	return true
-}
+// plainEnd returns the end of an element that stands for itself.
+func plainEnd(element string) string { return element[strings.LastIndexAny(element, `*?]\`)+1:] }
 
 // matchElement: a pattern was compiled, so there is no error.
 func matchElement(pat, name string) bool {
 	// path.Match tries a star at every position, and most names differ at the end.
-	if !strings.HasSuffix(name, pat[strings.LastIndexAny(pat, `*?]\`)+1:]) {
+	if !strings.HasSuffix(name, plainEnd(pat)) {
 		return false
 	}
 	ok, err := path.Match(pat, name)
@@ -328,6 +227,10 @@ func lower(s string) string {
 	if utf8.ValidString(s) {
 		return strings.ToLower(s)
 	}
+	return lowerASCII(s)
+}
+
+func lowerASCII(s string) string {
 	b := []byte(s)
 	for i, c := range b {
 		if 'A' <= c && c <= 'Z' {

@@ -80,7 +80,7 @@ func (m *Matcher) AsRecorded() *Matcher {
 	if m == nil || !slices.ContainsFunc(m.patterns, func(p pattern) bool { return p.shown != nil }) {
 		return m
 	}
-	out := &Matcher{slices.Clone(m.patterns)}
+	out := &Matcher{patterns: slices.Clone(m.patterns)}
 	for i := range out.patterns {
 		out.patterns[i].shown = nil
 	}

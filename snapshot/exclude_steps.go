@@ -1,82 +1,54 @@
 package snapshot
 
+import "encoding/binary"
+
 // MatchState is how far the patterns of a Matcher have come along a path. Equal states match the same
-// names below, whatever the paths were. It has a byte for each element of each pattern, and for its end.
+// names below, whatever the paths were. It lists the steps that go on, and then the patterns that have matched.
 type MatchState string
 
+// isMatched marks the patterns in a MatchState.
+const isMatched = 1 << 31
+
 // Start returns the state at the root.
-func (m *Matcher) Start() MatchState {
-	var out []byte
-	for i := range m.patterns {
-		at := make([]byte, len(m.patterns[i].elements)+1)
-		at[0] = 1
-		m.patterns[i].passStars(at)
-		out = append(out, at...)
-	}
-	return MatchState(out)
-}
+func (m *Matcher) Start() MatchState { return MatchState(m.indexed().start().appendTo(nil)) }
 
 // Step goes from a folder to a name in it. Meant is what Match says of that path, and Unmatched
 // takes note in the same way.
 func (m *Matcher) Step(from MatchState, name string) (next MatchState, meant bool) {
-	out := make([]byte, len(from))
-	start := 0
-	for i := range m.patterns {
-		p := &m.patterns[i]
-		end := start + len(p.elements) + 1
-		if p.step(from[start:end], out[start:end], name); out[end-1] == 1 {
-			if (meant || !p.negated) && !p.used.Load() {
-				p.used.Store(true)
-			}
-			meant = !p.negated
-		}
-		start = end
+	x := m.indexed()
+	folded := name
+	if x.folds {
+		folded = lower(name)
 	}
-	if string(out) == string(from) {
-		return from, meant
+	at := x.follow(from.position(), name, folded)
+	var room [64]byte
+	if state := at.appendTo(room[:0]); string(state) != string(from) {
+		from = MatchState(state)
 	}
-	return MatchState(out), meant
+	return from, x.decide(at.matched)
 }
 
 // Alive reports whether a pattern could still match below.
-func (s MatchState) Alive() bool {
-	for i := range len(s) {
-		if s[i] == 1 {
-			return true
-		}
+func (s MatchState) Alive() bool { return s != "" }
+
+func (at position) appendTo(state []byte) []byte {
+	for _, id := range at.steps {
+		state = binary.LittleEndian.AppendUint32(state, uint32(id))
 	}
-	return false
+	for _, i := range at.matched {
+		state = binary.LittleEndian.AppendUint32(state, uint32(i)|isMatched)
+	}
+	return state
 }
 
-func (p *pattern) step(from MatchState, to []byte, name string) {
-	if p.fold {
-		name = lower(name)
-	}
-	last := len(p.elements)
-	if to[last] = from[last]; to[last] == 1 {
-		return
-	}
-	if !p.anchored {
-		to[0] = 1
-	}
-	for i, e := range p.elements {
-		switch {
-		case from[i] == 0:
-		case e == "**":
-			to[i] = 1
-		case p.matches(e, name):
-			to[i+1] = 1
+func (s MatchState) position() position {
+	all, steps := make([]int32, 0, len(s)/4), 0
+	for ; s != ""; s = s[4:] {
+		n := binary.LittleEndian.Uint32([]byte(s[:4]))
+		all = append(all, int32(n&^isMatched))
+		if n&isMatched == 0 {
+			steps++
 		}
 	}
-	if p.passStars(to); to[last] == 1 {
-		clear(to[:last])
-	}
-}
-
-func (p *pattern) passStars(at []byte) {
-	for i, e := range p.elements {
-		if at[i] == 1 && e == "**" {
-			at[i+1] = 1
-		}
-	}
+	return position{steps: all[:steps], matched: all[steps:]}
 }

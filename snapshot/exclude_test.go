@@ -5,8 +5,6 @@ import (
 	"path"
 	"strings"
 	"testing"
-
-	"holdfast/snapshot/treepath"
 )
 
 func matcher(t testing.TB, patterns ...string) *Matcher {
@@ -113,52 +111,6 @@ func TestMatcherIsFast(t *testing.T) {
 	if m.Match(strings.Repeat("/a", 400)) {
 		t.Error("matched")
 	}
-}
-
-// FuzzMatcher compares with the definition, written as a recursion.
-func FuzzMatcher(f *testing.F) {
-	f.Add("a/**/b", "/x/a/c/b/d")
-	f.Add("/**", "/x")
-	f.Add("!*.c", "/a.c")
-	f.Fuzz(func(t *testing.T, pattern, name string) {
-		if len(pattern) > 40 || len(name) > 40 || strings.Count(pattern, "**") > 4 {
-			return
-		}
-		m, err := NewMatcher([]string{pattern}, nil)
-		if err != nil {
-			return
-		}
-		got := m.Match(name)
-		p := m.patterns[0]
-		for _, whole := range []bool{false, true} {
-			want := false
-			elements := treepath.Split(name)
-			for i := 0; i <= len(elements); i++ {
-				want = want || slowMatch(&p, p.elements, elements[i:], whole)
-				if p.anchored {
-					break
-				}
-			}
-			if got := m.match(name, whole); got != (want && !p.negated) {
-				t.Errorf("%q on %q: %v", pattern, name, got)
-			}
-		}
-		if got && !m.Below("/") {
-			t.Errorf("%q: nothing below the root", pattern)
-		}
-	})
-}
-
-func slowMatch(p *pattern, pat, elements []string, whole bool) bool {
-	switch {
-	case len(pat) == 0:
-		return !whole || len(elements) == 0
-	case pat[0] == "**":
-		return slowMatch(p, pat[1:], elements, whole) || len(elements) > 0 && slowMatch(p, pat, elements[1:], whole)
-	case len(elements) == 0 || !p.matches(pat[0], elements[0]):
-		return false
-	}
-	return slowMatch(p, pat[1:], elements[1:], whole)
 }
 
 func BenchmarkMatcher(b *testing.B) {

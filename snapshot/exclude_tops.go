@@ -53,5 +53,5 @@ func (m *Matcher) WithoutTops(tops []string, isAbsent func(name string) bool) *M
 			}
 		}
 	}
-	return &Matcher{patterns}
+	return &Matcher{patterns: patterns}
 }

@@ -27,78 +27,56 @@ func (m *Matcher) Unmatched() []string {
 
 // LastMatch returns the pattern that decides about a path itself, as it was given.
 func (m *Matcher) LastMatch(path string) string {
-	for _, p := range slices.Backward(m.patterns) {
-		name := path
-		if p.fold {
-			name = lower(path)
-		}
-		if p.match(treepath.Split(name), true) {
-			return p.text
-		}
+	if m.Empty() {
+		return ""
 	}
-	return ""
+	hits := m.indexed().at(path).hits
+	if len(hits) == 0 {
+		return ""
+	}
+	return m.patterns[hits[len(hits)-1]].text
 }
 
 // LeftOut notes that nothing in the folder of that path will be asked for.
 func (m *Matcher) LeftOut(path string) {
-	for p := range m.unusedIn(path) {
-		p.used.Store(true)
+	for rest := range m.unusedIn(path) {
+		for _, i := range rest {
+			m.patterns[i].used.Store(true)
+		}
 	}
 }
 
-// AsksAbout reports whether leftOut would note something if there is a folder at that path.
+// AsksAbout reports whether LeftOut would note something if there is a folder at that path.
 func (m *Matcher) AsksAbout(path string) bool {
-	for range m.unusedIn(path) {
-		return true
-	}
-	return false
-}
-
-// unusedIn yields the patterns that have matched nothing and could match in the folder of that path.
-func (m *Matcher) unusedIn(path string) iter.Seq[*pattern] {
-	return func(yield func(*pattern) bool) {
-		if m == nil {
-			return
-		}
-		for i := range m.patterns {
-			p := &m.patterns[i]
-			if p.negated || p.used.Load() {
-				continue
-			}
-			name := path
-			if p.fold {
-				name = lower(path)
-			}
-			if p.reaches(treepath.Split(name)) && !yield(p) {
-				return
-			}
-		}
-	}
-}
-
-// reaches reports whether the folder is on the way to what the pattern names.
-func (p *pattern) reaches(folder []string) bool {
-	switch {
-	case p.stars:
-		return true
-	case p.anchored:
-		return len(folder) < len(p.elements) && p.below(folder)
-	}
-	for n := 1; n < min(len(p.elements), len(folder)+1); n++ {
-		begin := pattern{elements: p.elements[:n], shown: p.shown}
-		if begin.matchFrom(folder[len(folder)-n:], true) {
+	for rest := range m.unusedIn(path) {
+		if len(rest) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
+// unusedIn yields lists of the patterns that could match in the folder of that path: those that it is on the way
+// to, and all with **. Each list is empty, or begins with one that has matched nothing.
+func (m *Matcher) unusedIn(path string) iter.Seq[[]int32] {
+	return func(yield func([]int32) bool) {
+		if m.Empty() {
+			return
+		}
+		x := m.indexed()
+		for _, id := range x.at(path).steps {
+			if !yield(x.unused(x.steps[id].inside)) {
+				return
+			}
+		}
+		yield(x.unused(&x.starred))
+	}
+}
+
 // Enters reports whether a pattern that begins with a slash names something in the folder of that
 // path.
 func (m *Matcher) Enters(folder string) bool {
-	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
-		return p.anchored && !p.negated && p.reaches(treepath.Split(folder)) && p.below(treepath.Split(folder))
-	})
+	return !m.Empty() && m.indexed().lastGoingOn(m.indexed().at(folder), fromRoot) >= 0
 }
 
 // Typed returns a pattern, as it was typed on this machine, as a Matcher takes it: on Windows a
@@ -174,10 +152,9 @@ func (m *Matcher) All() iter.Seq2[string, bool] {
 // EndsIn reports whether the last element of some pattern matches name.
 func (m *Matcher) EndsIn(name string) bool {
 	return slices.ContainsFunc(m.patterns, func(p pattern) bool {
-		p.elements, p.anchored, p.stars = p.elements[len(p.elements)-1:], false, false
 		if p.fold {
-			return p.match([]string{lower(name)}, true)
+			return p.matches(p.lastElement(), lower(name))
 		}
-		return p.match([]string{name}, true)
+		return p.matches(p.lastElement(), name)
 	})
 }

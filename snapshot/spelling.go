@@ -56,7 +56,7 @@ func (m *Matcher) OnDisk(volumes []Volume) *Matcher {
 	if !ignoresCase || m.Empty() {
 		return m
 	}
-	out := &Matcher{slices.Clone(m.patterns)}
+	out := &Matcher{patterns: slices.Clone(m.patterns)}
 	for i, p := range out.patterns {
 		for _, volume := range volumes {
 			if p.anchored && !p.fold && strings.EqualFold(volume.Name, p.elements[0]) {

@@ -1,6 +1,7 @@
 package visible
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,6 +23,19 @@ func Shows(text, name string) bool {
 	}
 	quoted := strconv.Quote(name)
 	return text == norm.NFC.String(Text(name)) || text == norm.NFC.String(quoted[1:len(quoted)-1])
+}
+
+// OtherForms returns, in Unicode's NFC, the texts beside a name itself that may show it. Most names have none.
+func OtherForms(name string) []string {
+	if !strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r > '~' || r == '\\' || r == '"' }) {
+		return nil
+	}
+	quoted := strconv.Quote(name)
+	forms := []string{name, strings.ToValidUTF8(name, "\uFFFD"), Text(name), quoted[1 : len(quoted)-1]}
+	for i, form := range forms {
+		forms[i] = norm.NFC.String(form)
+	}
+	return slices.DeleteFunc(slices.Compact(forms), func(form string) bool { return form == name })
 }
 
 // Unmistakable reports whether a text shows no name but itself: it is ASCII without a backslash.
