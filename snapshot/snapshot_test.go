@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zeebo/blake3"
+
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/seal"
@@ -127,6 +129,11 @@ func TestSourceID(t *testing.T) {
 		t.Error("the order of paths matters")
 	}
 	other := testKeys()
+	defined, _ := blake3.NewKeyed(other.DedupTree[:]) // the key has the right length
+	defined.WriteString("host\x00/a\x00/b\x00")
+	if id != [16]byte(defined.Sum(nil)) {
+		t.Error("the ID is not that of the format")
+	}
 	other.DedupTree[0]++
 	for name, got := range map[string][16]byte{
 		"host":       SourceID(testKeys(), "hosT", []string{"/a", "/b"}),

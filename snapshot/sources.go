@@ -18,7 +18,7 @@ func PathIn(path string) string { return "/" + strings.Join(Elements(path), "/")
 func Elements(abs string) []string {
 	volume, rest := cutVolume(abs)
 	var out []string
-	if v := strings.Trim(strings.NewReplacer(":", "", `\`, "_", "/", "_").Replace(volume), "_"); v != "" {
+	if v := strings.Trim(volumeName.Replace(volume), "_"); v != "" {
 		out = append(out, v)
 	}
 	for e := range strings.SplitSeq(path.Clean("/"+rest), "/") {
@@ -28,6 +28,9 @@ func Elements(abs string) []string {
 	}
 	return out
 }
+
+// volumeName takes out of a volume what cannot stand in a name.
+var volumeName = strings.NewReplacer(":", "", `\`, "_", "/", "_")
 
 // windowsVolume matches a drive or a share at the start of a Windows path.
 var windowsVolume = regexp.MustCompile(`^([A-Za-z]:|\\\\(\.\\(?i:UNC)\\)?[^\\]+\\[^\\]+)`)
