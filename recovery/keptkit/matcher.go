@@ -87,8 +87,8 @@ const (
 
 // beginsLikeKit costs one small read, and spares nearly every file the parser.
 func beginsLikeKit(file io.ReaderAt, size int64) bool {
-	var buffer [512]byte
-	n, _ := file.ReadAt(buffer[:], 0) // a short file ends with an error
+	buffer := make([]byte, min(size, 512)) // to read past the end would take a second, watched call
+	n, _ := file.ReadAt(buffer, 0)         // the backup meets an error too
 	start := buffer[:n]
 	switch {
 	case size <= mostWordBytes:
