@@ -3,7 +3,7 @@ package pieces
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
+	"regexp"
 
 	"holdfast/chunker"
 )
@@ -12,7 +12,7 @@ import (
 
 const (
 	// HeadSize is how much of a file's beginning decides.
-	HeadSize = 256
+	HeadSize = 4 << 10
 	// LeastFile is the size of the smallest database that is cut into pieces. A smaller one is a single chunk.
 	LeastFile = chunker.MinSize
 )
@@ -34,7 +34,7 @@ func Detect(head []byte) Kind {
 	if page := sqlitePage(head); page > 0 {
 		return Kind{page: page}
 	}
-	return Kind{isDump: isTextDump(head) || isUncompressedArchive(head)}
+	return Kind{isDump: isSQL(head) || isUncompressedArchive(head)}
 }
 
 // sqlitePage returns the page size that a header states, or 0.
@@ -55,20 +55,17 @@ func sqlitePage(head []byte) int {
 
 func isPowerOfTwo(n int) bool { return n > 0 && n&(n-1) == 0 }
 
-// isTextDump looks at the first line that is not an empty comment.
-func isTextDump(head []byte) bool {
-	firstLines := []string{
-		"-- PostgreSQL database ", // pg_dump and pg_dumpall
-		"-- MariaDB dump", "-- MySQL dump",
-		`/*M!999999\- enable the sandbox mode`, `/*!999999\- enable the sandbox mode`, // precedes MariaDB's title
-		"PRAGMA foreign_keys=OFF;", // .dump of sqlite3
-	}
-	for line := range bytes.Lines(head) {
-		if len(bytes.Trim(line, "- \r\n")) > 0 {
-			return slices.ContainsFunc(firstLines, func(first string) bool { return bytes.HasPrefix(line, []byte(first)) })
-		}
-	}
-	return false
+var (
+	// beforeSQL matches what tells nothing: white space, lines of dashes, and the block comments that many languages have.
+	beforeSQL = regexp.MustCompile(`^\x{feff}?(?:\s|--+ *\r?\n|/\*(?:[^!M]|M[^!])(?s:.*?)\*/)*`)
+	// startOfSQL matches a comment of SQL, one that MySQL or MariaDB executes, a command of psql, or a statement.
+	startOfSQL = regexp.MustCompile(`^(?:-- |/\*M?!\d|\\(?:restrict|connect) |` +
+		`(?:ALTER|BEGIN|CHANGE|COPY|CREATE|DELETE|DROP|INSERT|LOCK|PRAGMA|REPLACE|SELECT|SET|START|STOP|USE)[ ;])`)
+)
+
+// isSQL reports whether a text begins as a script of SQL does, whichever program has written it with which options.
+func isSQL(head []byte) bool {
+	return startOfSQL.Match(head[len(beforeSQL.Find(head)):])
 }
 
 // isUncompressedArchive recognizes the custom format of pg_dump without compression. In a compressed one, a changed row

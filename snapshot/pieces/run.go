@@ -127,6 +127,13 @@ func (r *Run) countEarlier(c Chunk, isRead bool) {
 	}
 }
 
+// First returns the note that the run would leave if it had begun without one.
+func (r *Run) First() Note {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return Note{Size: sizeFor(r.read.all)}
+}
+
 // Next returns the note for the next backup. If the run has read no database, the last note stays in force.
 func (r *Run) Next() (next Note, hasRead bool) {
 	r.mu.Lock()

@@ -6,11 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	"holdfast/internal/system/linkguard"
 	"holdfast/seal"
 	"holdfast/snapshot/pieces"
+	"holdfast/vault/catalog"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
@@ -30,13 +32,15 @@ const (
 
 const (
 	piecesFolder = "pieces" // in the cache, with a note for each source
-	mostNotes    = 256      // a stream with the date in its name is a new source each night
+	seriesSuffix = ".series"
+	mostNotes    = 256 // a stream with the date in its name is a new source each night
 )
 
 // splitting carries the note on pieces from one backup of a source to the next. A nil one splits nothing.
 type splitting struct {
 	mode pieces.Mode
-	path string // of the note
+	path string // of the source's note
+	like string // of the note of its series, if the source has none of its own; empty otherwise
 	run  *pieces.Run
 }
 
@@ -60,11 +64,40 @@ func (s session) beginSplitting(sub *subject) *splitting {
 	if !looks {
 		return nil
 	}
-	source := sub.source()
-	path := filepath.Join(s.Replica.History.Dir, piecesFolder, hex.EncodeToString(source[:]))
-	p, _ := local.ReadLimited(path, pieces.MaxNote) // a note that is missing or damaged costs one whole backup
-	note, _ := pieces.ParseNote(p)
-	return &splitting{mode: mode, path: path, run: pieces.Begin(mode, note)}
+	dir, source := filepath.Join(s.Replica.History.Dir, piecesFolder), sub.source()
+	sp := &splitting{mode: mode, path: filepath.Join(dir, hex.EncodeToString(source[:]))}
+	note, err := readNote(sp.path)
+	if series, isOfOne := sub.series(); err != nil && isOfOne {
+		sp.like = filepath.Join(dir, hex.EncodeToString(series[:])+seriesSuffix)
+		note, _ = readNote(sp.like)
+	}
+	sp.run = pieces.Begin(mode, note)
+	return sp
+}
+
+// readNote returns the zero Note with its error. A note that is missing or damaged costs one whole backup.
+func readNote(path string) (pieces.Note, error) {
+	p, err := local.ReadLimited(path, pieces.MaxNote)
+	if err != nil {
+		return pieces.Note{}, err
+	}
+	return pieces.ParseNote(p)
+}
+
+var digits = regexp.MustCompile(`[0-9]+`)
+
+// series names the sources whose paths differ only in their digits, as those with a date do.
+//
+// SPEC: A new source takes the note of the last new one whose paths differ only in their digits, such as a dated stream.
+func (s *subject) series() (id [16]byte, isOfOne bool) {
+	paths := catalog.Texts(s.common.Paths)
+	if s.job.Carry != nil || !slices.ContainsFunc(paths, digits.MatchString) {
+		return id, false
+	}
+	for i, p := range paths {
+		paths[i] = digits.ReplaceAllString(p, "0")
+	}
+	return s.idUnder(s.common.Host, paths...), true
 }
 
 // splitter returns what the writer needs.
@@ -87,7 +120,12 @@ func (sp *splitting) end() (isUnused bool) {
 		return false
 	}
 	_ = linkguard.MkdirAll(filepath.Dir(sp.path), 0o700) // without it, nothing is split
-	local.WriteCache(sp.path, next.Encode())
+	own := next
+	if sp.like != "" { // a source that comes again is no date, and must not keep the pause or the size of others
+		local.WriteCache(sp.like, next.Encode())
+		own = sp.run.First()
+	}
+	local.WriteCache(sp.path, own.Encode())
 	trimNotes(filepath.Dir(sp.path))
 	return sp.mode == pieces.Watch && next.Size > 0
 }
