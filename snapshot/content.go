@@ -100,11 +100,16 @@ func (n *Node) checkContent() error {
 
 // SetRows writes rows into the node, through chunk lists if there are many.
 func (n *Node) SetRows(ctx context.Context, sink Sink, rows []byte) error {
-	n.Content, n.List = nil, nil
-	if len(rows) <= MaxRows*RowSize {
-		n.Content = rows
-		return nil
+	if len(rows) > MaxRows*RowSize {
+		return n.listRows(ctx, sink, rows)
 	}
+	n.Content, n.List = rows, nil
+	return nil
+}
+
+// listRows writes rows into the node through chunk lists.
+func (n *Node) listRows(ctx context.Context, sink Sink, rows []byte) error {
+	n.Content, n.List = nil, nil
 	for len(rows) > 0 {
 		part := rows[:min(len(rows), listRows*RowSize)]
 		rows = rows[len(part):]

@@ -19,6 +19,20 @@ func hasPieces(rows []byte) bool {
 	return false
 }
 
+// mostOwnPieces is how many rows a file with pieces keeps in its node.
+const mostOwnPieces = 16
+
+// SetRowsApart is SetRows, but keeps the rows of a file with pieces out of its folder's listing. That is
+// stored again whenever anything in the folder changes, and a chunk list only when the file's content does.
+//
+// SPEC: A file with pieces and more than 16 chunks gets a chunk list
+func (n *Node) SetRowsApart(ctx context.Context, sink Sink, rows []byte) error {
+	if len(rows) > mostOwnPieces*RowSize && hasPieces(rows) {
+		return n.listRows(ctx, sink, rows)
+	}
+	return n.SetRows(ctx, sink, rows)
+}
+
 // ForRows returns the context in which to ask a Source for some of a file's rows. It tells the source of pieces.
 func ForRows(ctx context.Context, rows []byte) context.Context {
 	if hasPieces(rows) {

@@ -28,7 +28,11 @@ func (c *copying) file(ctx context.Context, n, before, became *Node) error {
 		return nil
 	}
 	rows, err := c.rows(ctx, n, before.Size == n.Size && before.Body() == body, became)
-	if err == nil {
+	switch {
+	case err != nil:
+	case len(n.List) > 0: // a node keeps its form, since a compacted tree must be the same as before
+		err = n.SetRowsApart(ctx, c.To, rows)
+	default:
 		err = n.SetRows(ctx, c.To, rows)
 	}
 	if err != nil {

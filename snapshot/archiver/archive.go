@@ -98,6 +98,9 @@ type Options struct {
 	Progress func(snapshot.Event)
 	// Stored, if set, is told of every file that Paths has put into the tree, by several goroutines. The node is valid during the call.
 	Stored func(path string, n *snapshot.Node)
+	// RowsListed, if set, is told the rows of each file that was read and has got chunk lists, before Stored is told of
+	// it. Several goroutines call it. Its arguments are valid during the call.
+	RowsListed func(n *snapshot.Node, rows []byte)
 	// ResetStored, if set, is called when a later pass has replaced the tree. Stored is then told of all files of the
 	// new tree. Without it, Stored is told only of the files that such a pass adds or changes.
 	ResetStored func()

@@ -355,7 +355,18 @@ func (r *archiving) store(ctx context.Context, j *fileJob, in *pieceReader) erro
 		return fmt.Errorf("store %q: %w", j.path, err)
 	}
 	r.added.Add(c.New)
-	return j.node.SetRows(ctx, r.sink, bytes.Clone(c.Rows))
+	return r.setRows(ctx, &j.node, c.Rows)
+}
+
+// setRows makes a node name what was stored of a file or a stream.
+func (r *archiving) setRows(ctx context.Context, n *snapshot.Node, rows []byte) error {
+	if err := n.SetRowsApart(ctx, r.sink, bytes.Clone(rows)); err != nil {
+		return err
+	}
+	if len(n.List) > 0 && r.options.RowsListed != nil {
+		r.options.RowsListed(n, rows)
+	}
+	return nil
 }
 
 // pieceReader reads the data of a file, holes left out, up to the size that it had

@@ -79,5 +79,6 @@ func (r *archiving) fromStream(ctx context.Context, name string, in io.Reader) (
 	n := r.plain(name, snapshot.File, 0o600)
 	n.Size = c.Size
 	r.added.Add(c.New)
-	return n, n.SetRows(ctx, r.sink, bytes.Clone(c.Rows))
+	err = r.setRows(ctx, &n, c.Rows)
+	return n, err
 }

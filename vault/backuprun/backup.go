@@ -130,6 +130,7 @@ func (s session) newCommit(ctx context.Context, b Backup) (c *commit, work conte
 	}
 	b.Archive.Home = s.Replica.Home.Dir
 	b.Archive.Network, b.Archive.Scratch = s.Charter().Network, cmp.Or(b.Archive.Scratch, s.Replica.History.Dir)
+	b.Archive.RowsListed = c.subject.sums.note
 	c.splitting = s.beginSplitting(c.subject)
 	splitter := c.splitting.splitter(c.dedup)
 	c.dedup.splitter = splitter

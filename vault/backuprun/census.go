@@ -3,7 +3,6 @@ package backuprun
 import (
 	"cmp"
 	"context"
-	"hash/fnv"
 	"slices"
 	"strings"
 	"sync"
@@ -134,10 +133,7 @@ func (n *census) nameIn(part int, path string) string {
 }
 
 func (n *census) itemOf(part int, path string, node *snapshot.Node) loss.Item {
-	sum := fnv.New64a() // of keyed hashes
-	sum.Write(node.Content)
-	sum.Write(node.List)
-	return loss.Item{Name: n.nameIn(part, path), Content: sum.Sum64(), Size: node.Size, Modified: node.MTime.Time()}
+	return loss.Item{Name: n.nameIn(part, path), Content: n.sums.of(node), Size: node.Size, Modified: node.MTime.Time()}
 }
 
 // add is an archiver.Options.Stored.

@@ -174,6 +174,7 @@ func (n *census) countIn(ctx context.Context, last catalog.Snapshot) error {
 	return n.walkAsNow(ctx, trees, last, func(path string, node *snapshot.Node) error {
 		switch {
 		case node.Type == snapshot.File && n.stays(path):
+			n.sums.read(ctx, trees, node)
 			n.add(path, node)
 		case node.Type == snapshot.Dir && path != "/" && !n.followsList && !n.stays(path):
 			return snapshot.SkipDir

@@ -56,6 +56,7 @@ func (n *census) listing(ctx context.Context, snap catalog.Snapshot, part int) l
 		defer trees.Close()
 		return n.walkAsNow(ctx, trees, snap, func(path string, node *snapshot.Node) error {
 			if node.Type == snapshot.File && n.partOf(path) == part {
+				n.sums.read(ctx, trees, node)
 				see(n.itemOf(part, path, node))
 			}
 			return nil

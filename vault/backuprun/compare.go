@@ -66,7 +66,7 @@ func (c comparison) begin(ctx context.Context) (done func(), err error) {
 	var beside sync.WaitGroup
 	own := c.dedup.ownChunksFor(earlier)
 	for _, snap := range earlier {
-		l := c.dedup.newLookedUp(r, snap.Info, own)
+		l := c.dedup.newLookedUp(r, snap.Info, own, &c.subject.sums)
 		l.previous.ReadBeside(&beside)
 		known = append(known, l)
 	}

@@ -137,7 +137,7 @@ func (l *laneBed) archive(t testing.TB, dir string, before seal.ChunkID) (root s
 	if before != (seal.ChunkID{}) {
 		later := snapshot.TimeOf(time.Now().Add(time.Hour)) // all time stamps are old enough
 		own := l.index().OwnChunks(l.Device(), l.lookUps)
-		a.Options.Unchanged = unchangedSince(l.newLookedUp(l.source, snapshot.Snapshot{Root: before, Time: later, End: later}, own))
+		a.Options.Unchanged = unchangedSince(l.newLookedUp(l.source, snapshot.Snapshot{Root: before, Time: later, End: later}, own, &contentSums{}))
 	}
 	root, _, unread, err := a.Paths(t.Context(), []string{dir})
 	if err != nil || len(unread) > 0 {
@@ -302,7 +302,7 @@ func TestMissingAttributesAreReadAgain(t *testing.T) {
 	l := newLaneBed(t)
 	for _, missing := range []int64{0, 1} {
 		snap := snapshot.Snapshot{Stats: snapshot.Stats{Unread: 1, Attributes: missing}}
-		if again := l.newLookedUp(l.source, snap, nil).previous.Partly; again != (missing > 0) {
+		if again := l.newLookedUp(l.source, snap, nil, nil).previous.Partly; again != (missing > 0) {
 			t.Errorf("after %d files without some attributes these are read again: %v", missing, again)
 		}
 	}

@@ -19,6 +19,7 @@ type subject struct {
 	job    Backup
 	common snapshot.Snapshot // what all snapshots of this run share
 	given  []string          // the paths to read
+	sums   contentSums       // of its files
 }
 
 // subjectSession is what the subject uses of a Session.

@@ -20,13 +20,14 @@ type lookedUp struct {
 	source   snapshot.Source
 	previous *archiver.Previous
 	own      *index.OwnChunks
+	sums     *contentSums
 
 	lookups  sync.Mutex
 	segments map[seal.ChunkID]*index.Place // of data chunks; nil: not stored
 }
 
-func (d *dedup) newLookedUp(src snapshot.Source, snap snapshot.Snapshot, own *index.OwnChunks) *lookedUp {
-	l := &lookedUp{dedup: d, source: src, own: own, previous: archiver.NewPrevious(src, snap.Root, snap.Span())}
+func (d *dedup) newLookedUp(src snapshot.Source, snap snapshot.Snapshot, own *index.OwnChunks, sums *contentSums) *lookedUp {
+	l := &lookedUp{dedup: d, source: src, own: own, sums: sums, previous: archiver.NewPrevious(src, snap.Root, snap.Span())}
 	l.previous.Ahead, l.previous.Partly = l.nodes, snap.Stats.Attributes > 0
 	return l
 }
@@ -98,6 +99,10 @@ func (l *lookedUp) allKnown(ctx context.Context, n *snapshot.Node) bool {
 	}
 	known := true
 	err := snapshot.Rows(ctx, l.source, n, func(rows []byte) error {
+		if len(n.List) > 0 {
+			l.sums.note(n, rows)
+			l.nodes([]snapshot.Node{{Content: rows[:min(len(rows), maxLookedUp*snapshot.RowSize)]}})
+		}
 		hasPieces := pieces.AreRead(snapshot.ForRows(ctx, rows))
 		for i := range len(rows) / snapshot.RowSize {
 			row := snapshot.RowAt(rows, i)
