@@ -46,7 +46,7 @@ func (s *speed) note(took time.Duration) {
 }
 
 // interval returns the time between appends that do not wait for each other. It is at least the time of a flush, and
-// grows when answers are late: an older holder flushes each append by itself, and a queue there delays them all.
+// grows when answers are late: appends are then queuing on the line or at the disk, and more of them would delay all.
 func (s speed) interval() time.Duration {
 	if s.trip < nearby || s.flushed == never {
 		return never

@@ -113,7 +113,6 @@ func keyAdd(a *cli.App) *cobra.Command {
 				return err
 			}
 			running, _ := gateway.Running(c.Context(), config.Home, config.Name)
-			f.mentionEarlierReleases(a)
 			if f.secret != "" {
 				k.Secret = ""
 			}
@@ -130,13 +129,6 @@ func (f *newKey) rightsFlags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.allow, "allow", nil, "a `right`, such as read,write:photos/2026/; can be repeated")
 	c.Flags().BoolVar(&f.create, "create-buckets", false, "let the key create buckets, and do everything in those")
 	c.Flags().BoolVar(&f.noLocks, noDerivedLocks, false, "deny its derived keys any lock beyond a bucket's default; =false allows them")
-}
-
-func (f *newKey) mentionEarlierReleases(a *cli.App) {
-	if f.noLocks {
-		a.Say("a gateway of an earlier release now refuses all keys of this file; " +
-			"restart it with this program, or change the key with --no-derived-locks=false")
-	}
 }
 
 func keyChange(a *cli.App) *cobra.Command {
@@ -172,7 +164,6 @@ func keyChange(a *cli.App) *cobra.Command {
 			}
 			if k, err = accesskeys.Change(ctx, config.Home.AccessKeyFile(config.Name), args[0], change); err == nil {
 				printKeys(a, []accesskeys.Key{k})
-				f.mentionEarlierReleases(a)
 			}
 			return explainKeys(err)
 		},
