@@ -2,7 +2,6 @@ package bucket
 
 import (
 	"crypto/md5"
-	"crypto/rand"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -21,30 +20,10 @@ const (
 	MaxPart  = 5 << 30 // bytes of a part, and of an object that is written or copied at once
 )
 
-// UploadID is 16 bytes: the number of the transaction that began the upload, and random ones.
+// UploadID is 16 bytes: the number of the transaction that began the upload, and random ones or its condition.
 type UploadID string
 
-const (
-	uploadIDSize = 16
-	// onlyNewEnding takes the place of the last random bytes in the ID of an upload that must replace no object.
-	// The row of an upload has no room for that condition, since earlier releases refuse a longer one.
-	onlyNewEnding = "\xffnew"
-)
-
-func newUploadID(transaction uint64, onlyNew bool) UploadID {
-	var id [uploadIDSize]byte
-	binary.BigEndian.PutUint64(id[:], transaction)
-	rand.Read(id[8:])
-	ending := id[uploadIDSize-len(onlyNewEnding):]
-	if onlyNew {
-		copy(ending, onlyNewEnding)
-	} else if string(ending) == onlyNewEnding {
-		clear(ending)
-	}
-	return UploadID(id[:])
-}
-
-func (id UploadID) isOnlyNew() bool { return strings.HasSuffix(string(id), onlyNewEnding) }
+const uploadIDSize = 16
 
 // String returns the ID as clients see it.
 func (id UploadID) String() string { return hex.EncodeToString([]byte(id)) }
@@ -65,8 +44,8 @@ type Upload struct {
 	Began time.Time
 	Kind  checksum.Kind // that every part must have, if any
 	Type  checksum.Type
-	// OnlyNew makes Begin and Complete fail with ErrCondition if the key has an object.
-	OnlyNew bool
+	// If is read by Begin, and must hold there and at Complete. It may have IfMatch, or * as IfNoneMatch.
+	If Condition
 	Attributes
 }
 
@@ -86,10 +65,11 @@ func (e *Editor) Begin(u *Upload) error {
 	if err := e.Admits(u.Lock); err != nil {
 		return err
 	}
-	if err := e.checkOnlyNew(u); err != nil {
+	id, err := e.newUploadID(u.Key, u.If)
+	if err != nil {
 		return err
 	}
-	u.ID, u.Began = newUploadID(e.tx.Number(), u.OnlyNew), e.Now()
+	u.ID, u.Began = id, e.Now()
 	e.put(e.uploadKey(u.Key, u.ID), u.encode(), nil)
 	return nil
 }
@@ -103,23 +83,10 @@ func (u *Upload) encode() []byte {
 	return value
 }
 
-// SPEC: An upload whose ID ends in `ff6e6577` was begun with `If-None-Match: *`. It is neither begun nor completed while its key has an object.
-func (b *Bucket) checkOnlyNew(u *Upload) error {
-	if !u.OnlyNew {
-		return nil
-	}
-	latest, err := b.latest(u.Key)
-	if err == nil && latest != nil && !latest.Marker {
-		return ErrCondition
-	}
-	return err
-}
-
 func (b *Bucket) decodeUpload(row table.Row) (*Upload, error) {
 	rest, d := b.rest(row), newDecoder(row)
 	u := &Upload{Key: unescape(rest), ID: UploadID(rest[max(0, len(rest)-uploadIDSize):])}
 	u.Began, u.Kind, u.Type, u.Attributes = d.time(), d.kind(), checksum.Type(d.upTo(uint64(checksum.Composite))), d.attributes()
-	u.OnlyNew = u.ID.isOnlyNew()
 	return u, d.end(row)
 }
 
@@ -188,7 +155,7 @@ func (e *Editor) Complete(key string, id UploadID, choices []Choice, c Condition
 	} else if err != nil {
 		return nil, err
 	}
-	if err := e.checkOnlyNew(u); err != nil {
+	if err := e.checkUploadID(key, id); err != nil {
 		return nil, err
 	}
 	parts, unused, err := e.choose(id, choices)

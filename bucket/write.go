@@ -32,6 +32,18 @@ func (c Condition) holds(o *Object) bool {
 		(c.Modified.IsZero() || c.Modified.Unix() == o.Modified.Unix()) && (c.Size == nil || *c.Size == o.Size)
 }
 
+// allowsWrite says why a write must not replace a key's latest version, which may be nil.
+func (c Condition) allowsWrite(latest *Object) error {
+	isAbsent := latest == nil || latest.Marker
+	switch {
+	case c.IfMatch != "" && isAbsent:
+		return ErrNoKey
+	case latest != nil && !c.holds(latest):
+		return ErrCondition
+	}
+	return nil
+}
+
 // Put makes o the latest version of its key. It reads Key, Digest, Attributes and Chunks, and sets the rest.
 // IfMatch on a key without an object gives ErrNoKey.
 func (e *Editor) Put(o *Object, c Condition) error {
@@ -47,13 +59,11 @@ func (e *Editor) putIf(o *Object, c Condition) error {
 		return err
 	}
 	latest, err := e.latest(o.Key)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case c.IfMatch != "" && (latest == nil || latest.Marker):
-		return ErrNoKey
-	case latest != nil && !c.holds(latest):
-		return ErrCondition
+	}
+	if err := c.allowsWrite(latest); err != nil {
+		return err
 	}
 	if o.Lock.Mode == NoMode && e.Default.Mode != NoMode {
 		o.Lock.Mode, o.Lock.Until = e.Default.Mode, e.Default.Until(e.Now())

@@ -15,10 +15,11 @@ import (
 
 func (c *call) beginUpload() error {
 	a, err := c.newAttributes()
-	if err != nil {
+	cond, condErr := c.writeCondition()
+	if err = cmp.Or(err, condErr); err != nil {
 		return err
 	}
-	u := &bucket.Upload{Key: c.key, Attributes: a, OnlyNew: c.header("If-None-Match") == "*"}
+	u := &bucket.Upload{Key: c.key, Attributes: a, If: cond}
 	if u.Kind, err = checksum.ParseKind(c.header("X-Amz-Checksum-Algorithm")); err != nil {
 		return err
 	}

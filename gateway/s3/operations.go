@@ -72,7 +72,7 @@ func objectOperations() []operation {
 		{"UploadPart", put, onObject, "uploadId", " partNumber ", uploads, (*call).putPart},
 		{"CopyObject", put, onObject, "", "", copies | conditional | locks, (*call).copyObject},
 		{"PutObject", put, onObject, "", "", uploads | conditional | locks, (*call).putObject},
-		{"CreateMultipartUpload", post, onObject, "uploads", "", uploads | onlyNew | locks, (*call).beginUpload},
+		{"CreateMultipartUpload", post, onObject, "uploads", "", uploads | matches | onlyNew | locks, (*call).beginUpload},
 		{"CompleteMultipartUpload", post, onObject, "uploadId", "", uploads | conditional, (*call).completeUpload},
 		{"DeleteObjectTagging", del, onObject, "tagging", version, 0, (*call).deleteObjectTags},
 		{"AbortMultipartUpload", del, onObject, "uploadId", "", 0, (*call).abortUpload},

@@ -97,6 +97,8 @@ func (c *call) ignores(op *operation, name, value string) bool {
 		return true
 	case op.traits&uploads != 0 && c.signed.Presigned: // version 2 admits no other names, since it does not sign them
 		return strings.HasPrefix(name, "response-") || !c.isNameOfS3(name)
+	case op.method == http.MethodDelete && c.signed.Presigned: // Bun names the type of the object in every link
+		return strings.HasPrefix(name, "response-")
 	case op.traits&anyParameter != 0: // without a value, a name of S3 asks for something other than the content
 		return value != "" || featureOf(name) == "" && !slices.ContainsFunc(c.operations, func(o operation) bool { return o.selector == name })
 	}

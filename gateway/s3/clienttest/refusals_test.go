@@ -157,7 +157,7 @@ func TestWhatIsNotImplementedIsRefused(t *testing.T) {
 		g.want(refused, "owner", "PUT /shop/a", "", header)
 	}
 	g.want(refused, "owner", "DELETE /shop/a", "", "If-None-Match: *")
-	g.want(refused, "owner", "POST /shop/a?uploads", "", "If-Match: *")
+	g.want(refused, "owner", "POST /shop/a?uploads", "", "X-Amz-If-Match-Size: 4")
 	rule := func(inner string) string {
 		return "<LifecycleConfiguration><Rule><Status>Enabled</Status><Expiration><Days>1</Days></Expiration>" + inner + "</Rule></LifecycleConfiguration>"
 	}

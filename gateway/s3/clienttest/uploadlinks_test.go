@@ -41,6 +41,10 @@ func TestAnUploadLinkMayCarryNamesThatMeanNothingToIt(t *testing.T) {
 	query.Set("partNumber", "1")
 	g.want("200", "", finish, onePart(g.want("200", "", link("PUT", "b", query), "part")))
 	g.holds("b", []byte("part"))
+
+	g.want("501 NotImplemented", "", link("DELETE", "b", url.Values{"order": {"7"}}), "")
+	g.want("204", "", link("DELETE", "b", url.Values{"response-content-type": {"image/png"}}), "")
+	g.want("404 NoSuchKey", "owner", "GET /shop/b", "")
 }
 
 func (g *gateway) uploadID(begun answer) string {
@@ -76,7 +80,23 @@ func TestAConditionAtAnUploadsStartHoldsAtItsEnd(t *testing.T) {
 	g.want("204", "owner", "DELETE /shop/a", "")
 	begin("after a delete marker", onlyNew)("200")
 	g.want("501 NotImplemented", "owner", "POST /shop/b?uploads", "", `If-None-Match: "abc"`)
-	g.want("501 NotImplemented", "owner", "POST /shop/b?uploads", "", "If-Match: *")
+
+	const anyObject, absent = "If-Match: *", "404 NoSuchKey"
+	g.want(absent, "owner", "POST /shop/b?uploads", "", anyObject)
+	g.want(refused, "owner", "POST /shop/a?uploads", "", `If-Match: "abc"`)
+	same := "If-Match: " + g.want("200", "owner", "PUT /shop/a", "seen").Get("ETag")
+	first, second, third := begin("first", same), begin("second", same), begin("third", same)
+	replaces, tooLate := begin("replaces", anyObject), begin("too late", anyObject)
+	first("200")
+	first("200")
+	second(refused)
+	g.holds("a", []byte("first"))
+	replaces("200")
+	g.want("204", "owner", "DELETE /shop/a", "")
+	third(absent)
+	tooLate(absent)
+	g.want("200", "owner", "PUT /shop/a", "seen")
+	third("200")
 }
 
 func TestMinIOsClientWritesAStreamOnlyOnce(t *testing.T) {
