@@ -45,7 +45,7 @@ func (h Home) Rename(from, to string) error {
 
 // CheckCurrent returns ErrMoved if the name of a profile that was loaded earlier now belongs to another vault.
 func (h Home) CheckCurrent(p Profile) error {
-	if now, err := h.Load(p.Name); !p.Transient && err == nil && now.Vault != p.Vault {
+	if now, err := h.Reload(p.Name, p); !p.Transient && err == nil && now.Vault != p.Vault {
 		return fmt.Errorf("vault %s: %w", p.Name, ErrMoved)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -114,7 +115,10 @@ func (p Profile) encode() ([]byte, error) {
 }
 
 // Load reads the profile of the vault that this machine calls name.
-func (h Home) Load(name string) (Profile, error) {
+func (h Home) Load(name string) (Profile, error) { return h.Reload(name, Profile{}) }
+
+// Reload is Load, but returns known if the file holds exactly that. It then expands no keys.
+func (h Home) Reload(name string, known Profile) (Profile, error) {
 	data, err := ReadLimited(h.profilePath(name), profileLimit)
 	if errors.Is(err, os.ErrNotExist) {
 		return Profile{}, fmt.Errorf("%w: %s", ErrNoVault, name)
@@ -122,12 +126,23 @@ func (h Home) Load(name string) (Profile, error) {
 	if err != nil {
 		return Profile{}, fmt.Errorf("load profile %s: %w", name, err)
 	}
+	if known.Name == name && known.isSavedAs(data) {
+		return known, nil
+	}
 	p, err := parseProfile(data)
 	if err != nil {
 		return Profile{}, fmt.Errorf("load profile %s: %w: %v", name, ErrProfile, err)
 	}
 	p.Name = name
 	return p, nil
+}
+
+func (p Profile) isSavedAs(data []byte) bool {
+	if p.Transient || p.Device.IsZero() {
+		return false
+	}
+	encoded, err := p.encode()
+	return err == nil && bytes.Equal(encoded, data)
 }
 
 // IsProfile reports whether a file's content is a profile.

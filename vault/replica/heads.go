@@ -86,6 +86,12 @@ func (r remembered) height(lane ident.PublicKey) int64 {
 	return 0
 }
 
+// areAll reports whether r has exactly these heads.
+func (r remembered) areAll(heads map[ident.PublicKey]history.Link) bool {
+	differs := func(l rememberedLane) bool { return heads[l.Lane].CID != l.Entry }
+	return len(r.Lanes) == len(heads) && !slices.ContainsFunc(r.Lanes, differs)
+}
+
 // rememberFinal remembers a final entry that is not in the history yet.
 func rememberFinal(h local.Home, name string, e ledger.Entry) error {
 	file := statefile.Heads.In(h.VaultDir(name))

@@ -12,7 +12,6 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
@@ -31,7 +30,11 @@ const spareStreams = 16
 // Open opens the vault that this machine calls name. It speaks to nobody yet but the
 // bootstrap addresses; Sync does.
 func Open(ctx context.Context, h local.Home, name string, o local.Options) (*Replica, error) {
-	p, err := h.Load(name)
+	return open(ctx, h, name, o, handover{})
+}
+
+func open(ctx context.Context, h local.Home, name string, o local.Options, last handover) (*Replica, error) {
+	p, err := h.Reload(name, last.profile)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +44,7 @@ func Open(ctx context.Context, h local.Home, name string, o local.Options) (*Rep
 			return nil, err
 		}
 	}
-	rep, err := Connect(ctx, h, p, o)
+	rep, err := connect(ctx, h, p, o, last)
 	if err != nil {
 		if unlock != nil {
 			unlock()
@@ -68,6 +71,10 @@ func New(h local.Home, p local.Profile, chain ledger.Chain, o local.Options) *Re
 
 // Connect makes the host and the clients, and reads the cache.
 func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options) (*Replica, error) {
+	return connect(ctx, h, p, o, handover{})
+}
+
+func connect(ctx context.Context, h local.Home, p local.Profile, o local.Options, last handover) (*Replica, error) {
 	first, err := p.FirstCharter()
 	if err != nil {
 		return nil, err
@@ -93,14 +100,12 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 	}
 	rep.Line = &Line{host: rep.Host, serves: o.Serves, before: rep.Host.Received()}
 	rep.Stragglers = straggler.New(rep.Host, o.Grace)
-	network := rpc.Over[p2p.Stream](rep.Host)
-	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{Streams: shardStreams, Spare: spareStreams})
-	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})
+	rep.takeClients(last)
 	rep.Releases.Key = rep.CacheKey(releasesContext)
 	rep.Releases.Load(rep.CharterNamed)
 	rep.Index = rep.openIndex()
 	local.TagCache(h.CacheDir(rep.vault))
-	rep.readHistory()
+	rep.takeHistory(last)
 	rep.learnHolders()
 	return rep, nil
 }
@@ -165,8 +170,7 @@ func (rep *Replica) Close() error {
 		rep.writeSummary()
 	}
 	err := rep.giveBack()
-	rep.ShardClient.Close()
-	rep.LedgerClient.Close()
+	rep.handOn()
 	if rep.Copy != nil {
 		return err
 	}

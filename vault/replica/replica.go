@@ -62,7 +62,8 @@ type Replica struct {
 	toldForeign ident.CID // the last entry that FindForeign has warned of
 
 	unlock      func()
-	releaseHost func() // of a shared host; nil for its own
+	releaseHost func()  // of a shared host; nil for its own
+	series      *Series // that it is handed on to; may be nil
 	later       later
 }
 

@@ -17,6 +17,11 @@ func (rep *Replica) readHistory() {
 	if err := rep.readSummary(); err != nil {
 		rep.Options.Log.Debug("history is verified from its beginning", "reason", err)
 	}
+	rep.readLinks()
+}
+
+// readLinks takes in the cached links above the history's heads.
+func (rep *Replica) readLinks() {
 	lanes := append([]ident.PublicKey{rep.charter.Owner}, rep.History.CachedLanes()...)
 	for _, lane := range lanes {
 		for {
