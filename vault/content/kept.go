@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"context"
 	"crypto/cipher"
 	"io"
@@ -23,6 +24,8 @@ const (
 	keptRoom   = 256 << 20
 	keptLeast  = 16 << 10 // what a file counts as at least, which bounds their number
 	keptTouch  = 24 * time.Hour
+	// tallyLife is how long a Tally serves further sessions. What other processes add is counted only after that.
+	tallyLife = 10 * time.Second
 )
 
 // keptSegments is an object.Kept in a vault's cache: a file for each segment. Several processes may use
@@ -33,9 +36,26 @@ type keptSegments struct {
 	released func(segment ident.CID) bool
 	keys     cipher.AEAD // see keyCipher
 
-	mu      sync.Mutex
-	trimmed bool
-	size    int64
+	*Tally
+}
+
+// Tally is what a process knows of the size of the local copies. Short sessions that share one need not each list the
+// folder. It is safe for concurrent use, and its zero value is ready.
+type Tally struct {
+	mu       sync.Mutex
+	trimmed  time.Time // zero if that is due
+	size     int64
+	releases int // how many segments were released when the last session began to use it
+}
+
+// renew makes a trim due if the tally is old, or if the number of released segments has changed.
+func (t *Tally) renew(releases int) *Tally {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if releases != t.releases || time.Since(t.trimmed) > tallyLife {
+		t.trimmed, t.releases = time.Time{}, releases
+	}
+	return t
 }
 
 // keptCopies returns the local copies of metadata segments, or nil during a check or a drill. The caller
@@ -47,6 +67,7 @@ func (fet *Fetcher) keptCopies() object.Kept {
 	if fet.kept == nil {
 		fet.kept = &keptSegments{
 			dir: filepath.Join(fet.History.Dir, keptFolder), room: keptRoom, released: fet.Index.IsReleased, keys: keyCipher(fet.identities()),
+			Tally: cmp.Or(fet.Tally, new(Tally)).renew(len(fet.Releases.Segments)),
 		}
 	}
 	return fet.kept
@@ -111,7 +132,7 @@ func (k *keptSegments) Save(segment ident.CID, p []byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	size := max(int64(len(p)), keptLeast)
-	if !k.trimmed || k.size+size > k.room {
+	if k.trimmed.IsZero() || k.size+size > k.room {
 		k.trim(size)
 	}
 	k.size += size
@@ -121,7 +142,7 @@ func (k *keptSegments) Save(segment ident.CID, p []byte) {
 // trim removes released segments. If so many more bytes do not fit, it also removes the files that were
 // used longest ago, until a quarter of the room is free.
 func (k *keptSegments) trim(more int64) {
-	k.trimmed, k.size = true, 0
+	k.trimmed, k.size = time.Now(), 0
 	_ = linkguard.MkdirAll(k.dir, 0o700) // without it nothing is kept
 	names, _ := os.ReadDir(k.dir)
 	var files []fs.FileInfo

@@ -15,7 +15,7 @@ import (
 func TestKeptSegmentsAreBounded(t *testing.T) {
 	dir, s := t.TempDir(), func(i int) ident.CID { return ident.SumDagCBOR([]byte{byte(i)}) }
 	open := func(released ident.CID) *keptSegments {
-		return &keptSegments{dir: dir, room: 8 * keptLeast, released: func(segment ident.CID) bool { return segment == released }}
+		return &keptSegments{Tally: new(Tally), dir: dir, room: 8 * keptLeast, released: func(segment ident.CID) bool { return segment == released }}
 	}
 	k := open(ident.CID{})
 	for i := range 8 {
@@ -43,7 +43,7 @@ func TestKeptKeysOpenOnlyWithTheIdentities(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &keptSegments{dir: dir, room: keptRoom, released: func(ident.CID) bool { return false }, keys: keyCipher([]seal.Identity{id})}
+		return &keptSegments{Tally: new(Tally), dir: dir, room: keptRoom, released: func(ident.CID) bool { return false }, keys: keyCipher([]seal.Identity{id})}
 	}
 	k, key := open(1), seal.FileKey([]byte("a secret file key"))
 	if k.SaveKey(segment, 3, key); k.Has(segment) {

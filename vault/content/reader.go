@@ -22,6 +22,7 @@ type Fetcher struct {
 	Accused *Accused // collects false claims, which are warnings otherwise
 
 	Subset *object.Subset // set only by a drill
+	Tally  *Tally         // that it shares with other sessions; may be nil
 
 	// ledger is held while Open or a Stored looks into the replica, which may fetch and keep
 	// bodies: several snapshots can be open and read at once.
