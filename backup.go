@@ -74,22 +74,23 @@ func (v *Vault) Backup(ctx context.Context, paths []string, o *BackupOptions) (R
 		},
 		PlainSQLite: o.PlainSQLite, WithoutDump: o.WithoutDump,
 	}
-	stored, err := v.store(ctx, req)
+	var stored backuprun.Result
+	err = v.use(ctx, toWrite, func(ctx context.Context, s session) (err error) {
+		stored, err = v.run(ctx, s, req)
+		return err
+	})
 	if err != nil {
 		return Result{}, err
 	}
 	return resultOf(stored), shortfall(stored)
 }
 
-func (v *Vault) store(ctx context.Context, req backup.Request) (backuprun.Result, error) {
+func (v *Vault) run(ctx context.Context, s session, req backup.Request) (backuprun.Result, error) {
 	req.Program, req.Events = "holdfast library", v.warnOfEvent
-	var stored backup.Result
-	err := v.use(ctx, toWrite, func(ctx context.Context, s session) (err error) {
-		if stored, err = backup.Run(ctx, s.Session, req); err == nil {
-			v.warnOfBackup(stored)
-		}
-		return err
-	})
+	stored, err := backup.Run(ctx, s.Session, req)
+	if err == nil {
+		v.warnOfBackup(stored)
+	}
 	return stored.Result, err
 }
 

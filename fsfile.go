@@ -26,7 +26,7 @@ func (f *FS) open(name string, e tree.Entry) fs.File {
 	if e.IsDir() {
 		return &folder{o, f.tree.Cursor(e)}
 	}
-	return &file{o, io.NewSectionReader(content{o, f.tree.Open(e)}, 0, e.Node.Size)}
+	return &file{o, io.NewSectionReader(fileContent{o, f.tree.Open(e)}, 0, e.Node.Size)}
 }
 
 type file struct {
@@ -34,12 +34,12 @@ type file struct {
 	*io.SectionReader
 }
 
-type content struct {
+type fileContent struct {
 	opened
 	file *tree.File
 }
 
-func (c content) ReadAt(p []byte, off int64) (n int, err error) {
+func (c fileContent) ReadAt(p []byte, off int64) (n int, err error) {
 	if err = c.fsys.ctx.Err(); err == nil {
 		n, err = c.file.ReadAt(c.fsys.ctx, p, off)
 	}

@@ -5,22 +5,28 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/app/backup"
 	"holdfast/internal/ident"
-	"holdfast/vault/backuprun"
 )
 
 // Put stores all that r gives as one object, and returns its ID. If reading fails, no object is stored.
-// With [ErrLowMargin] the object is stored all the same.
+// With [ErrLowMargin] the object is stored all the same. After any other error, r may have been read in part.
+//
+// Calls that wait at the same time share one snapshot if their objects have up to 256 KiB. Each object then has the name
+// of its ID there, and deleting the snapshot deletes them all. Each Result counts its own object, and a share of Added.
 func (v *Vault) Put(ctx context.Context, r io.Reader) (ID, Result, error) {
 	if r == nil {
 		return ID{}, Result{}, fmt.Errorf("%w: there is no reader", ErrInvalid)
 	}
-	stored, err := v.store(ctx, backup.Request{Backup: backuprun.Backup{Name: "object", Stream: r, Object: true, AllowEmpty: true}})
+	ctx, done, err := v.begin(ctx)
 	if err != nil {
 		return ID{}, Result{}, err
 	}
-	return ID{stored.Snapshot.Object}, resultOf(stored), shortfall(stored)
+	defer done()
+	stored, err := v.put(ctx, &put{source: r})
+	if err != nil {
+		return ID{}, Result{}, explain(ctx, err)
+	}
+	return stored.id, stored.result, stored.shortfall
 }
 
 // Get returns the content of an object, which the caller closes. The context applies to reading too.

@@ -18,7 +18,7 @@ type Filter struct {
 	Objects                     bool // also list the snapshots that Put has made
 }
 
-// Snapshot describes one backup, or one call of Put.
+// Snapshot describes one backup, or the calls of Put that shared a commit.
 type Snapshot struct {
 	ID     ID
 	Time   time.Time

@@ -14,7 +14,9 @@ import (
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
 	"holdfast/vault"
+	"holdfast/vault/content"
 	"holdfast/vault/local"
+	"holdfast/vault/replica"
 	"holdfast/vault/replica/poll"
 )
 
@@ -39,9 +41,14 @@ type Vault struct {
 	grace   time.Duration
 	network string
 	nodes   *ownstore.Demand // starts the nodes of this machine's own store
+	series  replica.Series
+	tally   content.Tally
 
-	turn    chan struct{} // holds a value while a call writes
-	mu      sync.Mutex    // orders the beginning of calls and Close
+	turn        chan struct{}      // holds a value while a call writes
+	invitations chan *sharedCommit // the calls of Put that wait for the turn listen here
+	guests      atomic.Int64       // calls of Put that have followed an invitation, and not returned
+
+	mu      sync.Mutex // orders the beginning of calls and Close
 	alive   context.Context
 	end     context.CancelFunc
 	running sync.WaitGroup
@@ -84,7 +91,7 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	if err != nil {
 		return nil, errkind.Mark(err)
 	}
-	v := &Vault{grace: grace, home: home, name: name, turn: make(chan struct{}, 1)}
+	v := &Vault{grace: grace, home: home, name: name, turn: make(chan struct{}, 1), invitations: make(chan *sharedCommit)}
 	v.options = local.Options{SendOnce: once, Warn: o.Warn, Wait: cmp.Or(o.LockWait, local.DefaultWait), Shared: new(p2p.Shared)}.WithDefaults()
 	first, _ := profile.FirstCharter() // each call reports a damaged one
 	v.network = first.Network
@@ -103,6 +110,7 @@ func (v *Vault) Close() error {
 	v.end()
 	v.mu.Unlock()
 	v.running.Wait()
+	v.series.Close()
 	v.options.Shared.CloseIdle()
 	v.nodes.Close()
 	return nil
@@ -174,11 +182,14 @@ func (v *Vault) connect(ctx context.Context, p purpose) (s session, err error) {
 		s.release()
 		o.Serves, s.release = true, func() {}
 	}
-	if s.Session, err = vault.Open(ctx, v.home, v.name, o); err != nil {
+	rep, err := v.series.Open(ctx, v.home, v.name, o)
+	if err != nil {
 		s.release()
 		s.leaveStore()
 		return s, err
 	}
+	s.Session = vault.Over(rep)
+	s.Content.Tally = &v.tally
 	update := s.Replica.Sync
 	if p == toWrite {
 		update = s.Begin
