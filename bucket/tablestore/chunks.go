@@ -218,14 +218,15 @@ func (c *content) decode(ctx context.Context, g *group, keys recordKeys, from se
 				return err
 			}
 			s = c.open(chunk, src, keys[chunk.Record])
-			s.once, s.excerpt = len(g.chunks) == 1, g.excerpt
+			s.once, s.excerpt, s.passes = len(g.chunks) == 1, g.excerpt, table.CachingOf(ctx) != table.Cached
 		}
 		plain, err := c.readChunk(s, chunk)
 		if err != nil {
 			failure = cmp.Or(failure, err)
 			continue
 		}
-		if g.plains[i] = plain; g.keep || len(plain) <= maxCached {
+		g.plains[i] = plain
+		if g.keep || s.isCached(chunk) {
 			c.cache.add(keyOf(chunk), plain)
 		} else {
 			g.pooled = append(g.pooled, plain)
@@ -248,8 +249,12 @@ type section struct {
 	kept    bool
 	once    bool // only one chunk is read
 	excerpt bool // as in its group
+	passes  bool // the read is a stream or a check
 	err     error
 }
+
+// isCached reports whether the cache keeps a chunk also in a long read.
+func (s *section) isCached(c table.Chunk) bool { return c.Size <= maxCached && !s.passes }
 
 func (c *content) open(chunk table.Chunk, src io.ReaderAt, known *seal.PayloadKey) *section {
 	s := &section{src: src, record: chunk.Record, kept: known != nil}
@@ -304,7 +309,7 @@ func (c *content) readChunk(s *section, chunk table.Chunk) ([]byte, error) {
 		return c.terms().Keys.ReadExcerpt(s.src, int64(chunk.Sealed), ageHeader(), s.key, directoryRow(chunk))
 	}
 	var buffer []byte
-	if chunk.Size > maxCached {
+	if !s.isCached(chunk) {
 		buffer = journal.Buffer(int(chunk.Size))
 	}
 	plain, err := s.read(buffer, chunk)

@@ -29,6 +29,10 @@ func findBlock(b *bucket.Bucket, c cid.Cid) (*bucket.Object, error) { return fin
 // leafNote is the note of a block that has no links when it is read with the CID's codec.
 func leafNote(c cid.Cid) string { return strconv.FormatUint(c.Type(), 16) }
 
+func isLeaf(c cid.Cid, o *bucket.Object) bool {
+	return c.Type() == cid.Raw || roots.Note(o) == leafNote(c)
+}
+
 func (s source) Get(ctx context.Context, cids []cid.Cid, linksOnly bool) ([]dag.Block, error) {
 	var blocks []dag.Block
 	var chunks []table.Chunk
@@ -42,7 +46,7 @@ func (s source) Get(ctx context.Context, cids []cid.Cid, linksOnly bool) ([]dag.
 				return err
 			case o == nil:
 				blocks = append(blocks, dag.Block{CID: c, Absent: true})
-			case linksOnly && (c.Type() == cid.Raw || roots.Note(o) == leafNote(c)):
+			case linksOnly && isLeaf(c, o):
 				blocks = append(blocks, dag.Block{CID: c, Size: o.Size, Bare: true})
 			default:
 				blocks, size = append(blocks, dag.Block{CID: c, Size: o.Size}), size+o.Size

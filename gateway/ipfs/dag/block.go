@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/ipfs/go-cid"
 	dagpb "github.com/ipld/go-codec-dagpb"
@@ -67,6 +68,12 @@ type Source interface {
 	// Get returns the first of the blocks, and as many of the following ones as fit in a few MiB.
 	// If linksOnly is set, blocks without links may come Bare. It is never asked for an identity CID.
 	Get(ctx context.Context, cids []cid.Cid, linksOnly bool) ([]Block, error)
+}
+
+// Streamer is a Source that can give a long run of leaves as they arrive, without a copy.
+type Streamer interface {
+	// Stream visits some of the first blocks in order, all without links, and may visit none. Data is valid during visit.
+	Stream(ctx context.Context, cids iter.Seq[cid.Cid], visit func(Block) error) error
 }
 
 // Parse reads a CID whose hash is accepted.

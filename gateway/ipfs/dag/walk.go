@@ -33,7 +33,7 @@ type Limits struct {
 func (l Limits) blocks() int { return cmp.Or(l.Blocks, MaxBlocks) }
 func (l Limits) depth() int  { return cmp.Or(l.Depth, MaxDepth) }
 
-// Walker visits blocks depth first, each before its links, and reads ahead.
+// Walker visits blocks depth first, each before its links, and reads ahead. A block's Data is valid during its visit.
 type Walker struct {
 	Source Source
 	Limits Limits
@@ -78,41 +78,92 @@ func (w Walker) Walk(ctx context.Context, visit func(Block) error, roots ...cid.
 	})
 }
 
+// walk is one run of a Walker.
+type walk struct {
+	Walker
+	visit  func(step, Block) ([]step, error)
+	stack  []step
+	visits int
+	held   int // bytes of the blocks in the stack
+}
+
 // run visits the steps, and after each one those that its visit returns.
 func (w Walker) run(ctx context.Context, stack []step, visit func(step, Block) ([]step, error)) error {
 	slices.Reverse(stack)
-	for visits, held := 0, 0; len(stack) > 0; {
-		top := len(stack) - 1
-		fresh := w.Seen == nil || w.Seen.Add(stack[top].key())
-		if fresh && stack[top].block == nil {
-			size, err := w.load(ctx, stack, held)
-			if err != nil {
-				return err
-			}
-			held += size
-		}
-		s := stack[top]
-		stack[top], stack = step{}, stack[:top]
-		if s.block != nil {
-			held -= len(s.block.Data)
-		}
-		if !fresh {
-			continue
-		}
-		visits++
-		if err := cmp.Or(ctx.Err(), w.check(s, max(visits, top))); err != nil {
+	for k := (&walk{Walker: w, visit: visit, stack: stack}); len(k.stack) > 0; {
+		if err := k.advance(ctx); err != nil {
 			return err
-		}
-		next, err := visit(s, *s.block)
-		if err != nil {
-			return err
-		}
-		for _, n := range slices.Backward(next) {
-			n.depth = s.depth + 1
-			stack = append(stack, n)
 		}
 	}
 	return nil
+}
+
+// advance takes at least one step off the stack.
+func (w *walk) advance(ctx context.Context) error {
+	if top := w.stack[len(w.stack)-1]; top.block == nil && !w.hasSeen(top) {
+		before := w.visits
+		if err := w.stream(ctx); err != nil || w.visits > before {
+			return err
+		}
+		size, err := w.load(ctx, w.stack, w.held)
+		if err != nil {
+			return err
+		}
+		w.held += size
+	}
+	return w.visitTop(ctx)
+}
+
+func (w Walker) hasSeen(s step) bool { return w.Seen != nil && w.Seen.Has(s.key()) }
+
+// visitTop takes the top step, which has its block unless it was seen.
+func (w *walk) visitTop(ctx context.Context) error {
+	top := len(w.stack) - 1
+	s := w.stack[top]
+	w.stack[top], w.stack = step{}, w.stack[:top]
+	if s.block != nil {
+		w.held -= len(s.block.Data)
+	}
+	if w.Seen != nil && !w.Seen.Add(s.key()) {
+		return nil
+	}
+	w.visits++
+	if err := cmp.Or(ctx.Err(), w.check(s, max(w.visits, top))); err != nil {
+		return err
+	}
+	next, err := w.visit(s, *s.block)
+	for _, n := range slices.Backward(next) {
+		n.depth = s.depth + 1
+		w.stack = append(w.stack, n)
+	}
+	return err
+}
+
+// stream visits the leaves at the top of the stack, if the Source offers them so.
+func (w *walk) stream(ctx context.Context) error {
+	streamer, can := w.Source.(Streamer)
+	if !can || w.LinksOnly {
+		return nil
+	}
+	return streamer.Stream(ctx, w.due, func(b Block) error {
+		top := &w.stack[len(w.stack)-1]
+		if top.cid != b.CID {
+			return fmt.Errorf("%w: a block before %s has links, but is stored as one without", ErrInvalid, b.CID)
+		}
+		top.block, w.held = &b, w.held+len(b.Data)
+		return w.visitTop(ctx)
+	})
+}
+
+// due yields the steps that come next if none has links, as long as each needs its block from the Source.
+func (w *walk) due(yield func(cid.Cid) bool) {
+	asked := Set{}
+	for _, s := range slices.Backward(w.stack[max(0, len(w.stack)-lookAhead):]) {
+		isRepeated := w.Seen != nil && !asked.Add(s.key())
+		if s.block != nil || isRepeated || w.hasSeen(s) || Inline(s.cid) || accept(s.cid) != nil || !yield(s.cid) {
+			return
+		}
+	}
 }
 
 func (w Walker) check(s step, blocks int) error {
@@ -143,7 +194,7 @@ func (w Walker) load(ctx context.Context, stack []step, held int) (size int, err
 		if stack[i].depth < top.depth && held >= maxEarly {
 			break
 		}
-		if s := &stack[i]; s.block == nil && !Inline(s.cid) && !w.Seen.Has(s.key()) {
+		if s := &stack[i]; s.block == nil && !Inline(s.cid) && !w.hasSeen(*s) {
 			steps, cids = append(steps, s), append(cids, s.cid)
 		}
 	}
