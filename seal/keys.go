@@ -18,12 +18,16 @@ type Keys struct {
 
 // ID names a chunk of that kind.
 func (k Keys) ID(kind Kind, plain []byte) ChunkID {
-	h := k.hasher(kind)
+	pair, ok := hashers[kind&1].Get().(*hasherPair)
+	if !ok {
+		pair = &hasherPair{}
+	}
+	h := pair.of(k.keyOf(kind))
 	h.Reset()
 	h.Write(plain)
 	var id ChunkID
 	h.Sum(id[:0])
-	hashers[kind&1].Put(h)
+	hashers[kind&1].Put(pair)
 	return id
 }
 
@@ -41,21 +45,30 @@ type keyedHasher struct {
 	key [32]byte
 }
 
-// hashers keeps hashers for each kind: they are 10 KB each, and small chunks are
-// many. A program works with one vault, so the key at hand is nearly always right.
+// hasherPair has the hashers of the last two keys.
+type hasherPair [2]keyedHasher
+
+// hashers keeps a hasherPair for each kind: hashers are 10 KB each, and small chunks are
+// many. A program works with one vault, or copies between two, so a key at hand is nearly always right.
 var hashers [2]sync.Pool
 
-func (k Keys) hasher(kind Kind) *keyedHasher {
-	key := k.DedupData
+func (k Keys) keyOf(kind Kind) [32]byte {
 	if kind == KindTree {
-		key = k.DedupTree
+		return k.DedupTree
 	}
-	if h, ok := hashers[kind&1].Get().(*keyedHasher); ok && h.key == key {
-		return h
+	return k.DedupData
+}
+
+func (p *hasherPair) of(key [32]byte) *blake3.Hasher {
+	for _, h := range p {
+		if h.Hasher != nil && h.key == key {
+			return h.Hasher
+		}
 	}
 	h, err := blake3.NewKeyed(key[:])
 	if err != nil {
 		panic("seal: BLAKE3: " + err.Error()) // only another length of key is refused
 	}
-	return &keyedHasher{h, key}
+	p[0], p[1] = keyedHasher{h, key}, p[0]
+	return h
 }
