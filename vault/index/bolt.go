@@ -34,6 +34,7 @@ type file struct {
 	limit  func(path string) int // see sizeLimit
 	looked atomic.Int64
 	dirty  atomic.Bool // something is not flushed
+	last   lastSettled
 
 	mu     sync.Mutex
 	broken bool
@@ -102,7 +103,7 @@ func (f *file) view(use func(tx)) error {
 	return f.run(func() error {
 		size, gets := int64(0), int64(0)
 		err := f.db.View(func(t *bolt.Tx) error {
-			x := &boltTx{t: t, tagger: f.tagger, file: f.opened}
+			x := &boltTx{t: t, tagger: f.tagger, file: f.opened, last: &f.last}
 			use(x)
 			size, gets = t.Size(), x.gets
 			return nil
@@ -240,8 +241,9 @@ type boltTx struct {
 	tagger *tagger
 	opened []openedTable
 	gets   int64
-	file   *os.File // nil in an update
-	read   []byte   // see getFixed
+	file   *os.File     // nil in an update
+	last   *lastSettled // likewise
+	read   []byte       // see getFixed
 }
 
 type openedTable struct {
@@ -263,6 +265,13 @@ func (t *boltTx) bucket(table string) *bolt.Bucket {
 }
 
 func (t *boltTx) tags() *tagger { return t.tagger }
+
+func (t *boltTx) settled() *settled {
+	if t.last == nil {
+		return &settled{}
+	}
+	return t.last.of(t.t.ID())
+}
 
 func (t *boltTx) get(table, key string) []byte {
 	b := t.bucket(table)

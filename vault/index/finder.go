@@ -11,13 +11,14 @@ import (
 type finder struct {
 	t      tx
 	runs   []cursor // the oldest first
-	frames map[uint64]frame
+	shared *settled
 	loose  map[string]bool // the keys of tableChunks; nil if they were not listed
 }
 
 func (x *Index) newFinder(t tx) *finder {
-	runs := getRuns(t)
-	f := &finder{t: t, runs: make([]cursor, len(runs)), frames: map[uint64]frame{}}
+	shared := t.settled()
+	runs := shared.runsIn(t)
+	f := &finder{t: t, runs: make([]cursor, len(runs)), shared: shared}
 	for i, r := range runs {
 		f.runs[i] = x.newCursor(t, r)
 	}
@@ -57,7 +58,7 @@ func (f *finder) candidates(buffer []candidate, kind seal.Kind, id seal.ChunkID,
 	found := slices.Grow(buffer[:0], len(list))
 	for i := len(list) - 1; i >= 0; i-- {
 		s := list[i]
-		c := f.frame(s.claim)
+		c := f.shared.frameIn(f.t, s.claim)
 		if !c.valid {
 			continue
 		}
@@ -68,15 +69,6 @@ func (f *finder) candidates(buffer []candidate, kind seal.Kind, id seal.ChunkID,
 		}
 	}
 	return found
-}
-
-func (f *finder) frame(number uint64) frame {
-	if c, ok := f.frames[number]; ok {
-		return c
-	}
-	c := readFrame(f.t, number)
-	f.frames[number] = c
-	return c
 }
 
 func readFrame(t tx, number uint64) frame {

@@ -46,6 +46,12 @@ func (x *Index) Own(kind seal.Kind, id seal.ChunkID, lane ident.PublicKey) (Plac
 	return x.own(found, lane)
 }
 
+// IsStillOwn reports whether a place that Own has returned is still a reason not to send its chunks again.
+func (x *Index) IsStillOwn(segment, entry ident.CID) bool {
+	done, err := x.Done(entry)
+	return err == nil && done && x.reusable(candidate{Place: Place{Segment: segment}, entry: entry})
+}
+
 // OwnAll is Own for many chunks in one look at the index. The zero Place stands for
 // a chunk that has none.
 func (x *Index) OwnAll(kind seal.Kind, ids []seal.ChunkID, lane ident.PublicKey) []Place {

@@ -61,6 +61,8 @@ type memoryTx struct {
 
 func (t *memoryTx) tags() *tagger { return t.tagger }
 
+func (*memoryTx) settled() *settled { return &settled{} }
+
 func (t *memoryTx) get(table, key string) []byte {
 	k := table + "/" + key
 	if v, ok := t.written[k]; ok {

@@ -29,6 +29,8 @@ type tx interface {
 	put(table, key string, value []byte) error
 	// tags makes and checks the tags of the records.
 	tags() *tagger
+	// settled returns what the look-ups in this state of the tables have read. In an update it is empty.
+	settled() *settled
 	// each calls f for every record of a table from a key on, in the order of the keys,
 	// until it returns false. Nothing is written meanwhile.
 	each(table, from string, f func(key string, value []byte) bool)
