@@ -24,7 +24,7 @@ const (
 // repackable advises a compaction that gains something and has room. The lowest limit finds all that any limit would.
 // The default is preferred, since it copies less. The higher limits need the least room.
 func (v *adviser) repackable(ctx context.Context) (bool, error) {
-	widest, err := v.planCompaction(ctx, leastMaxUnused)
+	widest, err := compact.New(progress.WithSteps(ctx, v.app), v.session, compact.LeastUnused)
 	if err != nil {
 		return false, err
 	}
@@ -39,24 +39,15 @@ func (v *adviser) repackable(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	for _, limit := range []int{DefaultMaxUnused, leastMaxUnused, 75, 90} {
-		plan := widest
-		if limit != leastMaxUnused {
-			if plan, err = v.planCompaction(ctx, limit); err != nil {
-				return false, err
-			}
-		}
-		if plan.Freed() >= worthFreeing && v.lackOfRoom(plan.Send) == "" {
-			v.app.Say("%s; next: %v", mixedText(plan), withKit(v.kitFile, compactArgs(limit)...))
+		gain := widest.GainWith(ctx, v.session, float64(limit)/100)
+		if gain.Freed() >= worthFreeing && v.lackOfRoom(gain.Send) == "" {
+			v.app.Say("%s; next: %v", mixedText(gain), withKit(v.kitFile, compactArgs(limit)...))
 			return true, nil
 		}
 	}
 	v.obstacles = append(v.obstacles, fmt.Sprintf("%s; separating them first needs %s; delete other files there, or a whole backup; next: holdfast store free",
-		mixedText(widest), v.lackOfRoom(widest.Send)))
+		mixedText(widest.Gain), v.lackOfRoom(widest.Send)))
 	return false, nil
-}
-
-func (v *adviser) planCompaction(ctx context.Context, percent int) (*compact.Plan, error) {
-	return compact.New(progress.WithSteps(ctx, v.app), v.session, float64(percent)/100)
 }
 
 func compactArgs(percent int) []string {
@@ -66,8 +57,8 @@ func compactArgs(percent int) []string {
 	return []string{"compact", "--now", "--max-unused", fmt.Sprintf("%d%%", percent)}
 }
 
-func mixedText(p *compact.Plan) string {
-	return "about " + prose.FormatSize(p.Freed()) + " of deleted data is stored together with data that stays"
+func mixedText(g compact.Gain) string {
+	return "about " + prose.FormatSize(g.Freed()) + " of deleted data is stored together with data that stays"
 }
 
 // unreleased advises to delete what several deleted snapshots have shared, if their trash has emptied by itself.
@@ -112,7 +103,7 @@ func (v *adviser) noteRetention(ctx context.Context, p *compact.Plan) (bool, err
 	}
 	d, err := sortByWaits(ctx, v.session, "snapshot", old)
 	if d.Staying > 0 {
-		v.obstacles = append(v.obstacles, fmt.Sprintf("%s, but %s; after that, run: holdfast store free", mixedText(p), d.stayingText()))
+		v.obstacles = append(v.obstacles, fmt.Sprintf("%s, but %s; after that, run: holdfast store free", mixedText(p.Gain), d.stayingText()))
 	}
 	return d.Staying > 0, err
 }

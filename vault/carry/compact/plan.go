@@ -81,11 +81,7 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 	}
 	if lane == s.Replica.Device() {
 		p.own = u
-		stuck := p.holdUnreusable(s, steps)
-		p.chosen, p.blocked = u.choose(steps, maxUnused, backuprun.Retired(s))
-		p.blocked = p.blocked.Union(stuck.Common(u.numbers(func(seg *segment) bool { return !seg.Meta && seg.sparse(maxUnused) })))
-		p.Gain = u.gain(steps, p.chosen)
-		p.fitRoom(ctx, s, steps)
+		p.chooseOwn(ctx, s, steps, maxUnused)
 		return nil
 	}
 	chosen, _ := u.choose(steps, maxUnused, nil)
@@ -93,6 +89,29 @@ func (p *Plan) addLane(ctx context.Context, s *vault.Session, lane ident.PublicK
 		p.Others = append(p.Others, Other{g, s.Replica.History.DeviceRef(lane), s.Replica.History.Revoked[lane]})
 	}
 	return nil
+}
+
+func (p *Plan) chooseOwn(ctx context.Context, s *vault.Session, steps []*Step, maxUnused float64) {
+	u, stuck := p.own, p.holdUnreusable(s, steps)
+	p.chosen, p.blocked = u.choose(steps, maxUnused, backuprun.Retired(s))
+	p.blocked = p.blocked.Union(stuck.Common(u.numbers(func(seg *segment) bool { return !seg.Meta && seg.sparse(maxUnused) })))
+	p.Gain = u.gain(steps, p.chosen)
+	p.fitRoom(ctx, s, steps)
+}
+
+// GainWith returns the Gain of a plan with another limit, and reads no tree for that. It is for a plan that has not run.
+func (p *Plan) GainWith(ctx context.Context, s *vault.Session, maxUnused float64) Gain {
+	var steps []*Step
+	for _, st := range p.all {
+		open := *st
+		if open.Action == Repack {
+			open.Action = movable
+		}
+		steps = append(steps, &open)
+	}
+	other := &Plan{own: p.own}
+	other.chooseOwn(ctx, s, steps, max(maxUnused, LeastUnused))
+	return other.Gain
 }
 
 // holdUnreusable leaves alone the snapshots with segments that no commit builds on, and returns those segments.

@@ -88,6 +88,9 @@ func TestCompactFreesWhatItPromises(t *testing.T) {
 	other := m.Joined("other", devices.NewDevice{Rights: ledger.Full})
 	s, afar, before := m.Synced(), planCompaction(t, other.Synced()), shardFileBytes(n)
 	plan := planCompaction(t, s)
+	if same, none := plan.GainWith(t.Context(), s, 0.5), plan.GainWith(t.Context(), s, 1); same != plan.Gain || none.Segments > 0 {
+		t.Errorf("the plan gains %+v; with the same limit %+v, and with the highest %+v", plan.Gain, same, none)
+	}
 	if s.Close(); plan.Snapshots != 2 || plan.Freed() < 8<<20 || len(afar.Steps) != 0 || len(afar.Others) != 1 || afar.Others[0].Gain != plan.Gain {
 		t.Fatalf("%+v; from another device %+v", plan.Gain, afar.Others)
 	}
