@@ -33,7 +33,11 @@ func TestOnlyManyPiecesGoIntoAList(t *testing.T) {
 // storeWithAll has every chunk.
 type storeWithAll struct{ *snapshottest.MemStore }
 
-func (storeWithAll) Reuse(kind seal.Kind, _ seal.ChunkID) bool { return kind == seal.KindData }
+func (storeWithAll) Reuse(kind seal.Kind, _ seal.ChunkID) (snapshot.Home, bool) {
+	return snapshot.Home{}, kind == seal.KindData
+}
+
+func (storeWithAll) Keep(snapshot.Home) bool { return true }
 
 // Compaction wants the same root, so each file must keep its rows where they are.
 func TestCopyKeepsBothFormsOfPieces(t *testing.T) {

@@ -7,28 +7,50 @@ import (
 	"holdfast/seal"
 )
 
-// Store is the Sink of a commit, which also knows what earlier commits have stored.
-type Store interface {
-	Sink
-	// Reuse reports whether a chunk is stored already, and if so makes the snapshot refer to its segment.
-	// Every chunk of a tree must have passed through File, Tree or a successful Reuse of the same Store.
-	Reuse(kind seal.Kind, id seal.ChunkID) bool
-}
-
 // Copier writes a stored tree into a commit.
 type Copier struct {
 	From Source
 	To   Store
 	// SameKeys says that both belong to one vault. Then only the chunks that To cannot reuse are fetched.
 	SameKeys bool
-	// Exclude, if set, chooses nodes to leave out, a directory with all that is in it.
+	// Exclude, if set, chooses nodes to leave out, a directory with all that is in it. Its answer depends only on its arguments.
 	Exclude func(path string, n *Node) bool
+	// MayExclude, if set, is false for a folder in which Exclude chooses nothing at any depth.
+	MayExclude func(folder string) bool
+	// Excluded, if set, is told of each path that Exclude leaves out, in the order of the walk.
+	Excluded func(path string)
 	// Earlier, if set, spares fetching what is unchanged since an earlier copy between two vaults.
 	Earlier *EarlierCopy
 	// Gaps, if set, leaves out what is lost in a copy between two vaults.
 	Gaps *Gaps
 	// KeepPieces has a copy between two vaults store a database in pieces if its original is.
 	KeepPieces bool
+	// Memory, if set, spares walking what other snapshots had too.
+	Memory *CopyMemory
+}
+
+// CopyMemory serves copies one after another. All are between the same vaults, and those with an Exclude have the same.
+type CopyMemory struct {
+	reuser Reuser
+	parts  *Once[*copiedPart]
+	files  Memo[[32]byte, *copiedFile]        // between two vaults; by rowsKey
+	lists  Memo[[ListRowSize]byte, *keptList] // within one, as are chunks
+	chunks Memo[chunkName, chunkAt]
+	roots  map[seal.ChunkID]bool // whose files were all put into files
+
+	hasSkipped bool // files lacks some: a folder was taken from an earlier copy, or a file has too many chunks
+}
+
+// NewCopyMemory returns a memory of about three times so many bytes at most.
+func NewCopyMemory(room int) *CopyMemory {
+	m := &CopyMemory{parts: NewOnce[*copiedPart](room), roots: map[seal.ChunkID]bool{}}
+	m.files.Room, m.lists.Room, m.chunks.Room = room, room/4, room-room/4
+	return m
+}
+
+// hasFilesOf reports whether the copy of a snapshot could tell nothing that is not remembered.
+func (m *CopyMemory) hasFilesOf(root seal.ChunkID) bool {
+	return m.roots[root] && m.files.isComplete()
 }
 
 // EarlierCopy is a tree and its copy.
@@ -44,107 +66,85 @@ const MaxCopied = 1 << 28
 // ErrManyNodes is the ErrTree of a tree with more than MaxCopied nodes.
 var ErrManyNodes = fmt.Errorf("%w: too many files and folders", ErrTree)
 
-// maxRemembered bounds the directories, and the files, whose copies are kept in memory.
-const maxRemembered = 1 << 17
-
 // Copy returns the new root and counts what is below it. Anything that cannot be read is an error, unless Gaps takes it.
 func (c Copier) Copy(ctx context.Context, root seal.ChunkID) (seal.ChunkID, Stats, error) {
-	run := copying{Copier: c, dirs: map[seal.ChunkID]copiedDir{}, files: map[[32]byte]copiedFile{}}
-	at := copyPlace{tree: root}
+	if c.Memory == nil {
+		c.Memory = NewCopyMemory(UsualRoom())
+	}
+	c.Memory.reuser.Begin(c.To)
+	if c.Earlier != nil && c.Memory.hasFilesOf(c.Earlier.FromRoot) {
+		c.Earlier = nil
+	}
+	run := copying{c, c.Memory.parts.Walker("copy", MaxCopied)}
+	at := copyPlace{Folder: Folder{Source: c.From, Tree: root}}
 	if c.Earlier != nil {
 		at.before, at.became = c.Earlier.FromRoot, c.Earlier.ToRoot
 	}
-	done, err := run.dir(ctx, at)
-	return done.tree, done.stats, err
+	tree, sum, err := run.dir(ctx, at)
+	if err == nil && !sum.isUnfit && !c.Memory.hasSkipped {
+		c.Memory.roots[root] = true
+	}
+	return tree, sum.stats, err
 }
 
 // copying is one call of Copy.
 type copying struct {
 	Copier
-	dirs  map[seal.ChunkID]copiedDir
-	files map[[32]byte]copiedFile // by Node.body
-	kept  int                     // rows in files
-	gaps  int                     // nodes that are left out as lost
-}
-
-type copiedDir struct {
-	tree  seal.ChunkID
-	stats Stats
+	walker *Walker[*copiedPart]
 }
 
 // copyPlace is a directory to copy. Before and became are its trees in the EarlierCopy, or zero.
 type copyPlace struct {
-	path                 string
-	level                int
-	tree, before, became seal.ChunkID
+	Folder
+	before, became seal.ChunkID
 }
 
-func (c *copying) dir(ctx context.Context, at copyPlace) (done copiedDir, err error) {
-	if done, ok := c.dirs[at.tree]; ok {
-		return done, nil
+func (c *copying) dir(ctx context.Context, at copyPlace) (seal.ChunkID, *copySum, error) {
+	job := c.newFolder(at)
+	if c.isAsBefore(at) && !c.walker.Knows(at.Tree, job.Setting()) {
+		own := copying{Copier{From: c.Earlier.To, To: c.To, SameKeys: true, Memory: c.Memory}, c.walker}
+		tree, sum, err := own.dir(ctx, copyPlace{Folder: Folder{own.From, at.became, at.Path, at.Level}})
+		if err == nil { // a damaged earlier copy is no obstacle
+			c.Memory.hasSkipped = true
+			return tree, sum, nil
+		}
 	}
-	gaps := c.gaps
-	if c.Exclude == nil && at.tree == at.before && !c.Earlier.Incomplete {
-		own := Copier{From: c.Earlier.To, To: c.To, SameKeys: true}
-		done.tree, done.stats, err = own.Copy(ctx, at.became)
+	if err := c.walker.Dir(ctx, at.Folder, job); err != nil {
+		return seal.ChunkID{}, &job.sum, err
 	}
-	if err != nil || done.tree == (seal.ChunkID{}) { // a damaged earlier copy is no obstacle
-		done, err = c.nodes(ctx, at)
-	}
-	if err == nil && c.Exclude == nil && c.gaps == gaps && len(c.dirs) < maxRemembered {
-		c.dirs[at.tree] = done
-	}
-	return done, err
+	job.writer.sink = job.sum.needs.Into(c.To)
+	tree, err := job.writer.Close(ctx)
+	return tree, &job.sum, err
 }
 
-func (c *copying) nodes(ctx context.Context, at copyPlace) (done copiedDir, err error) {
-	d, err := NewDirReader(ctx, c.From, at.tree, at.level)
-	if err != nil {
-		return done, fmt.Errorf("copy %q: %w", at.path, err)
+// isAsBefore reports whether a folder's copy is that of the EarlierCopy.
+func (c *copying) isAsBefore(at copyPlace) bool {
+	return c.Earlier != nil && c.Exclude == nil && at.Tree == at.before && !c.Earlier.Incomplete
+}
+
+// copySum is what the folders above need to know of some copied nodes.
+type copySum struct {
+	stats    Stats
+	needs    Needs
+	excluded []string
+	isUnfit  bool // to be remembered: it has gaps, which are tried again, or too many excluded paths
+}
+
+const mostExcluded = 1 << 12
+
+func (s *copySum) add(more *copySum) error {
+	s.needs.Add(&more.needs)
+	s.isUnfit = s.isUnfit || more.isUnfit
+	s.exclude(more.excluded...)
+	return s.stats.addCopied(more.stats)
+}
+
+func (s *copySum) exclude(paths ...string) {
+	if s.isUnfit || len(s.excluded)+len(paths) > mostExcluded {
+		s.excluded, s.isUnfit = nil, true
+		return
 	}
-	w, earlier := DirWriter{sink: c.To}, c.Earlier.open(ctx, at)
-	for {
-		next, err := d.Read(ctx)
-		if IsEnd(err) {
-			done.tree, err = w.Close(ctx)
-			return done, err
-		}
-		if err != nil {
-			return done, fmt.Errorf("copy %q: %w", at.path, err)
-		}
-		n, path := *next, at.path+"/"+string(next.Name)
-		if c.Exclude != nil && c.Exclude(path, &n) {
-			continue
-		}
-		before, became := earlier.find(ctx, &n)
-		below := copiedDir{stats: Stats{Others: 1}}
-		switch n.Type {
-		case Dir:
-			d.Rest()
-			below, err = c.dir(ctx, copyPlace{path, at.level + 1, n.Tree, before.Tree, became.Tree})
-			n.Tree = below.tree
-			below.stats.Dirs++
-		case File:
-			below.stats = Stats{Files: 1, Bytes: n.Size}
-			if err = c.file(ctx, &n, before, became); err != nil {
-				err = fmt.Errorf("copy %q: %w", path, err)
-			}
-		}
-		if c.Gaps != nil && c.Gaps.Lost(err) {
-			c.gaps++
-			c.Gaps.Found(path, err)
-			continue
-		}
-		if err == nil {
-			err = done.stats.addCopied(below.stats)
-		}
-		if err == nil {
-			err = w.Add(ctx, &n)
-		}
-		if err != nil {
-			return done, err
-		}
-	}
+	s.excluded = append(s.excluded, paths...)
 }
 
 func (s *Stats) addCopied(t Stats) error {
@@ -153,39 +153,4 @@ func (s *Stats) addCopied(t Stats) error {
 		return ErrManyNodes
 	}
 	return nil
-}
-
-// earlierDir reads one directory of an EarlierCopy on both sides in step. After an error it knows nothing.
-type earlierDir struct {
-	from, to       *DirReader
-	before, became *Node
-}
-
-func (e *EarlierCopy) open(ctx context.Context, at copyPlace) *earlierDir {
-	if at.before == (seal.ChunkID{}) || at.level > deepLevel {
-		return &earlierDir{}
-	}
-	from, err := NewDirReader(ctx, e.From, at.before, at.level)
-	to, failed := NewDirReader(ctx, e.To, at.became, at.level)
-	if err != nil || failed != nil {
-		return &earlierDir{}
-	}
-	return &earlierDir{from, to, &Node{}, &Node{}}
-}
-
-// find returns the nodes of the same name and type, or zero ones. Names must be asked for in order.
-func (e *earlierDir) find(ctx context.Context, n *Node) (before, became *Node) {
-	reach := func(d *DirReader, at **Node) bool {
-		for e.from != nil && string((*at).Name) < string(n.Name) {
-			var err error
-			if *at, err = d.Read(ctx); err != nil {
-				e.from = nil
-			}
-		}
-		return e.from != nil && string((*at).Name) == string(n.Name) && (*at).Type == n.Type
-	}
-	if !reach(e.from, &e.before) || !reach(e.to, &e.became) {
-		return &Node{}, &Node{}
-	}
-	return e.before, e.became
 }

@@ -5,9 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 
-	"holdfast/seal"
+	"github.com/zeebo/blake3"
 )
 
 // maxCopiedRows bounds the rows of one file, which are held in memory: some 16 TiB of ordinary chunks.
@@ -15,84 +14,101 @@ const maxCopiedRows = 1 << 24
 
 var errManyRows = fmt.Errorf("%w: a file of more than %d chunks", ErrTree, maxCopiedRows)
 
-type copiedFile struct{ content, list []byte }
+// copiedFile is what a file's data has become in another vault.
+type copiedFile struct {
+	content, list []byte
+	needs         Needs
+}
+
+// nodeWorth is how many bytes of a file take about as long to copy as a node takes to read.
+const nodeWorth = 1 << 10
 
 // file stores the data of a file and makes the node name it.
-func (c *copying) file(ctx context.Context, n, before, became *Node) error {
+func (c *copying) file(ctx context.Context, n *Node, earlier *earlierDir, needs *Needs) error {
 	if len(n.Content)+len(n.List) == 0 {
 		return nil
 	}
-	body := n.Body()
-	if f, ok := c.files[body]; ok {
-		n.Content, n.List = f.content, f.list
-		return nil
+	if c.SameKeys {
+		return c.keeper(c.From).file(ctx, n, needs)
 	}
-	rows, err := c.rows(ctx, n, before.Size == n.Size && before.Body() == body, became)
-	switch {
-	case err != nil:
-	case len(n.List) > 0: // a node keeps its form, since a compacted tree must be the same as before
-		err = n.SetRowsApart(ctx, c.To, rows)
-	default:
-		err = n.SetRows(ctx, c.To, rows)
+	f, ok := c.Memory.files.Get(rowsKey(n))
+	if !ok || !c.Memory.reuser.Renew(&f.needs) {
+		var err error
+		if f, err = c.store(ctx, n, earlier); err != nil {
+			return err
+		}
+		c.remember(n, f)
 	}
-	if err != nil {
-		return err
-	}
-	if c.kept < maxRemembered {
-		c.files[body] = copiedFile{n.Content, n.List}
-		c.kept += (len(n.Content) + len(n.List)) / RowSize
-	}
+	needs.Add(&f.needs)
+	n.Content, n.List = f.content, f.list
 	return n.checkContent()
 }
 
-func (c *copying) rows(ctx context.Context, n *Node, unchanged bool, became *Node) (rows []byte, err error) {
-	if c.SameKeys {
-		return repack(ctx, c.From, c.To, n)
+// remember is for a file that the present commit refers to.
+func (c *copying) remember(n *Node, f *copiedFile) {
+	c.Memory.reuser.Finish(&f.needs)
+	c.Memory.hasSkipped = c.Memory.hasSkipped || f.needs.isTooMany
+	c.Memory.files.Put(rowsKey(n), f, 48+len(f.content)+len(f.list)+f.needs.Bulk(), n.Size/nodeWorth)
+}
+
+// rowsKey is equal for files that have the same chunks.
+func rowsKey(n *Node) [32]byte {
+	if len(n.List) == 0 {
+		return blake3.Sum256(n.Content)
 	}
-	if unchanged {
-		if rows, err := repack(ctx, c.Earlier.To, c.To, became); err == nil {
-			return rows, nil
+	key := blake3.Sum256(n.List)
+	key[0]++ // the same bytes could be rows
+	return key
+}
+
+// store takes a file's data from the earlier copy if it is unchanged, and else from the source.
+func (c *copying) store(ctx context.Context, n *Node, earlier *earlierDir) (*copiedFile, error) {
+	before, became := earlier.find(ctx, n)
+	if bytes.Equal(before.Content, n.Content) && bytes.Equal(before.List, n.List) {
+		f, made := &copiedFile{}, *became
+		if c.keeper(c.Earlier.To).file(ctx, &made, &f.needs) == nil {
+			f.content, f.list = made.Content, made.List
+			return f, nil
 		}
 	}
-	err = c.Gaps.fetch(n, func() (err error) {
+	var rows []byte
+	err := c.Gaps.fetch(n, func() (err error) {
 		rows, err = recut(ctx, c.From, c.cutterFor(ctx, n), n)
 		return err
 	})
-	return rows, err
+	if err != nil {
+		return nil, err
+	}
+	return c.fileOf(ctx, n, rows)
 }
 
-// repack stores those chunks of a file that cannot be reused, and returns the rows of all.
-func repack(ctx context.Context, from Source, to Store, n *Node) (out []byte, err error) {
-	err = Rows(ctx, from, n, func(rows []byte) error {
-		if len(out) > maxCopiedRows*RowSize {
-			return errManyRows
-		}
-		var lacking Node
-		stored := map[seal.ChunkID][]byte{}
-		for row := range slices.Chunk(rows, RowSize) {
-			if id := RowAt(row, 0).ID; stored[id] == nil && !to.Reuse(seal.KindData, id) {
-				stored[id], lacking.Content = row, append(lacking.Content, row...)
-				from.Expect(id)
-			}
-		}
-		err := Chunks(ForRows(ctx, rows), from, &lacking, func(row Row, plain []byte) error {
-			content, err := to.File(ctx, bytes.NewReader(plain))
-			stored[row.ID] = content.Rows
-			return err
-		})
-		for row := range slices.Chunk(rows, RowSize) {
-			if again, ok := stored[RowAt(row, 0).ID]; ok {
-				row = again
-			}
-			out = append(out, row...)
-		}
-		return err
-	})
-	return out, err
+// fileOf returns the copy of a file whose data the present commit has stored as these rows.
+func (c *copying) fileOf(ctx context.Context, n *Node, rows []byte) (*copiedFile, error) {
+	f, made := &copiedFile{}, *n
+	f.needs.addRows(rows)
+	err := made.replaceRows(ctx, f.needs.Into(c.To), rows)
+	f.content, f.list = made.Content, made.List
+	return f, err
+}
+
+// replaceRows is SetRows for a copy. A node with a chunk list keeps that form where a backup would choose it.
+func (n *Node) replaceRows(ctx context.Context, sink Sink, rows []byte) error {
+	if len(n.List) > 0 {
+		return n.SetRowsApart(ctx, sink, rows)
+	}
+	return n.SetRows(ctx, sink, rows)
 }
 
 // recut stores a file as a backup would, so that later backups into that vault share its chunks.
 func recut(ctx context.Context, from Source, store func(context.Context, io.Reader) (Content, error), n *Node) ([]byte, error) {
+	if len(n.Content) == RowSize { // most files, which need no goroutine
+		var content Content
+		err := Chunks(ctx, from, n, func(_ Row, plain []byte) (err error) {
+			content, err = store(ctx, bytes.NewReader(plain))
+			return err
+		})
+		return content.Rows, err
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
 	done := make(chan struct{})

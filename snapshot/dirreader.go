@@ -134,3 +134,24 @@ func DirReaderOf(nodes []Node) *DirReader { return &DirReader{nodes: nodes} }
 
 // Ahead returns the nodes of the part in hand that have not been read yet.
 func (d *DirReader) Ahead() []Node { return d.nodes[min(d.next, len(d.nodes)):] }
+
+// Each calls f with the nodes that are left, until it fails. F may change a node, and walk what is below it.
+func (d *DirReader) Each(ctx context.Context, f func(*Node) error) error {
+	for {
+		n, err := d.Read(ctx)
+		if IsEnd(err) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if n.Type == Dir {
+			alone := *n
+			n = &alone
+			d.Rest()
+		}
+		if err := f(n); err != nil {
+			return err
+		}
+	}
+}

@@ -10,9 +10,10 @@
 //
 // # Files
 //
-//   - Format: snapshot, node*, content*, extent, directory, dirreader, dirwriter.
+//   - Format: snapshot, node*, content*, extent, directory, dirreader*, dirwriter.
 //   - What a backup covers: exclude*, omitted, scope*, tags.
 //   - Reading without restoring: walk, dump, tar, zip.
+//   - Visiting what many snapshots share once: once*, memo, reuse.
 //   - Copying trees: copytree*, build.
 //   - Progress: progress, reporter, holes.
 package snapshot

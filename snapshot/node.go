@@ -103,6 +103,12 @@ func (n *Node) Hole() bool {
 	return n.Type == File && n.Size > 0 && len(n.Content) == 0 && len(n.List) == 0
 }
 
+// Equal reports whether two nodes are stored as the same bytes.
+func (n *Node) Equal(o *Node) bool {
+	var mine, other [usualNode]byte
+	return bytes.Equal(appendNode(mine[:0], n), appendNode(other[:0], o))
+}
+
 // LinkKey is equal for names that may be restored as one file. Link alone does not tell: shares repeat
 // inode numbers, and disks reuse them during a backup.
 func (n *Node) LinkKey() [32]byte {

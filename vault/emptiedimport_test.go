@@ -40,7 +40,7 @@ func TestImportKeepsWhatTheFirstBackupLacks(t *testing.T) {
 	v := clienttest.ReadNamed(t, s, whole.ID())
 	top, err := snapshot.Find(ctx, v, whole.Snapshot.Root, snapshot.PathIn(dir))
 	must(err)
-	k := backuprun.CarryOf(v, snapshot.Imported, nil)
+	k := backuprun.CarryOf(v, snapshot.Imported, snapshot.Copier{})
 	k.Info.Paths, k.Info.Omitted = [][]byte{[]byte(db), []byte(www)}, nil
 	k.Info.Carried = &snapshot.Carried{Why: snapshot.Imported, From: "1", Time: snapshot.Time{10}}
 	k.Write = func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {

@@ -83,8 +83,10 @@ func (s *benchShop) write(ctx context.Context, to snapshot.Store) (seal.ChunkID,
 		return snapshot.Node{Name: fmt.Appendf(nil, "%05d", number), Type: snapshot.Dir, Tree: id}
 	}
 	for i, old := range s.folders {
-		if s.day > 0 && (i+s.day)%max(1, len(s.folders)/10) != 0 && to.Reuse(seal.KindTree, old.Tree) {
-			continue
+		if s.day > 0 && (i+s.day)%max(1, len(s.folders)/10) != 0 {
+			if _, ok := to.Reuse(seal.KindTree, old.Tree); ok {
+				continue
+			}
 		}
 		var files []snapshot.Node
 		for k := range 100 {

@@ -64,7 +64,7 @@ func TestFailedFileIsRetriedInACarriedSnapshot(t *testing.T) {
 		view, err := v.Catalog.Read(t.Context(), before.Snapshots[0], nil)
 		must(t, err)
 		defer view.Close()
-		made, err := backuprun.Run(t.Context(), v, backuprun.Backup{Carry: backuprun.CarryOf(view, snapshot.Rewritten, nil)})
+		made, err := backuprun.Run(t.Context(), v, backuprun.Backup{Carry: backuprun.CarryOf(view, snapshot.Rewritten, snapshot.Copier{})})
 		must(t, err)
 		carried, err = v.Catalog.Open(t.Context(), made.Final.Link)
 		return err

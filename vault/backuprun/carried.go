@@ -35,12 +35,13 @@ type Carry struct {
 	Deferred map[ident.CID]bool
 }
 
-// CarryOf returns the Carry that replaces a snapshot of this vault. Exclude may be nil.
-func CarryOf(v *catalog.View, why snapshot.Reason, exclude func(path string, n *snapshot.Node) bool) *Carry {
+// CarryOf returns the Carry that replaces a snapshot of this vault. The copier says what to exclude, and may have a memory.
+func CarryOf(v *catalog.View, why snapshot.Reason, c snapshot.Copier) *Carry {
 	return &Carry{
 		Info: v.Snapshot.CarriedAs(why), List: v.Snapshot.Link.Entry.Source,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
-			return snapshot.Copier{From: v, To: to, SameKeys: true, Exclude: exclude}.Copy(ctx, v.Snapshot.Info.Root)
+			c.From, c.To, c.SameKeys = v, to, true
+			return c.Copy(ctx, v.Snapshot.Info.Root)
 		},
 	}
 }
@@ -76,7 +77,11 @@ func (r reusing) SplitFile(ctx context.Context, in io.Reader) (snapshot.Content,
 	return sink{r.w, r.splitter}.File(ctx, in)
 }
 
-func (r reusing) Reuse(kind seal.Kind, id seal.ChunkID) bool { return r.dedup.known(kind, id) }
+func (r reusing) Reuse(kind seal.Kind, id seal.ChunkID) (snapshot.Home, bool) {
+	return r.dedup.homeOf(kind, id)
+}
+
+func (r reusing) Keep(home snapshot.Home) bool { return r.dedup.keep(home) }
 
 // carry writes the tree into the commit.
 func (sr *sourceReader) carry(ctx context.Context) (snapshot.Snapshot, error) {

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/placement/holdings"
 	"holdfast/seal"
+	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/holders"
@@ -92,12 +93,33 @@ const mostCopies = 2
 // segment that is safe or as whole as one could be made now, or so often that it is left to the
 // members to complete it.
 func (d *dedup) known(kind seal.Kind, id seal.ChunkID) bool {
+	_, ok := d.homeOf(kind, id)
+	return ok
+}
+
+// homeOf is known that also says where the chunk is.
+func (d *dedup) homeOf(kind seal.Kind, id seal.ChunkID) (snapshot.Home, bool) {
 	place, ok := d.index().Own(kind, id, d.Device())
-	ok = ok && d.keepsListed(place)
-	if ok && d.partly.has(place.Segment) && d.index().Copies(kind, id, d.Device()) >= mostCopies {
-		return d.partly.use(place.Segment)
+	if !ok {
+		return snapshot.Home{}, false
 	}
-	return ok && d.stored.use(place.Segment)
+	isOften := d.partly.has(place.Segment) && d.index().Copies(kind, id, d.Device()) >= mostCopies
+	home := snapshot.Home{Segment: place.Segment, Entry: place.Entry, IsOften: isOften}
+	return home, d.use(home)
+}
+
+// keep is known for all chunks that an earlier commit has found in one home.
+func (d *dedup) keep(home snapshot.Home) bool {
+	return d.index().IsStillOwn(home.Segment, home.Entry) && d.use(home)
+}
+
+// use makes the snapshot need a home that the index lists, and reports whether it may.
+func (d *dedup) use(home snapshot.Home) bool {
+	ok := d.keepsListed(index.Place{Segment: home.Segment, Entry: home.Entry})
+	if ok && home.IsOften && d.partly.has(home.Segment) {
+		return d.partly.use(home.Segment)
+	}
+	return ok && d.stored.use(home.Segment)
 }
 
 // keepsListed reports whether a later reader will find a place of this lane. For a borrowed chunk, it makes the snapshot

@@ -49,7 +49,7 @@ func TestCarryingIsNoBackup(t *testing.T) {
 		at     int64 // 0: a replacement
 		counts bool  // for routine expiry
 	}{{"", 0, false}, {"", 10, false}, {"dead", 10, true}, {"dead", 30, true}, {"dead", 20, false}} {
-		k := backuprun.CarryOf(v, snapshot.Compacted, nil)
+		k := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{})
 		if k.Info.Host += c.host; c.at > 0 {
 			k.Info.Carried = &snapshot.Carried{Why: snapshot.Imported, From: fmt.Sprint(i), Time: snapshot.Time{c.at}}
 		}
@@ -93,9 +93,9 @@ func TestRewriteFreesTheSegments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkpoint := backuprun.CarryOf(v, snapshot.Compacted, nil)
+	checkpoint := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{})
 	checkpoint.Info.Partial, checkpoint.Info.Carried.From = true, "a checkpoint"
-	wrong := backuprun.CarryOf(v, snapshot.Rewritten, func(string, *snapshot.Node) bool { return true }) // replaces nothing
+	wrong := backuprun.CarryOf(v, snapshot.Rewritten, snapshot.Copier{Exclude: func(string, *snapshot.Node) bool { return true }}) // replaces nothing
 	for _, k := range []*backuprun.Carry{checkpoint, wrong} {
 		if _, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k}); err != nil {
 			t.Fatal(err)
@@ -177,7 +177,7 @@ func TestRewrittenCopyIsNoCopyOfTheOriginal(t *testing.T) {
 	defer to.Close()
 	v := clienttest.ReadNamed(t, from, first.ID())
 	defer v.Close()
-	mistake, err := backuprun.Run(ctx, from, backuprun.Backup{Carry: backuprun.CarryOf(v, snapshot.Rewritten, func(_ string, n *snapshot.Node) bool { return n.Type == snapshot.File })})
+	mistake, err := backuprun.Run(ctx, from, backuprun.Backup{Carry: backuprun.CarryOf(v, snapshot.Rewritten, snapshot.Copier{Exclude: func(_ string, n *snapshot.Node) bool { return n.Type == snapshot.File }})})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +212,7 @@ func interruptCopy(t *testing.T, from, to *vault.Session) {
 	defer v.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	k := backuprun.CarryOf(v, snapshot.Copied, nil)
+	k := backuprun.CarryOf(v, snapshot.Copied, snapshot.Copier{})
 	k.Write = func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 		root, stats, err := snapshot.Copier{From: v, To: to}.Copy(ctx, v.Snapshot.Info.Root)
 		cancel()
@@ -239,7 +239,7 @@ func TestRewriteTrustsOnlyItsOwnReplacements(t *testing.T) {
 		made string
 		want carry.Action
 	}{{"of another device's", carry.Replace}, {"elsewhere", carry.Replace}, {"here", carry.Replaced}} {
-		k := backuprun.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool { return exclude.Excludes(at) })
+		k := backuprun.CarryOf(v, snapshot.Rewritten, snapshot.Copier{Exclude: func(at string, _ *snapshot.Node) bool { return exclude.Excludes(at) }})
 		if c.made == "of another device's" {
 			k.Info.Carried.Lane = ledgertest.Key("stolen").Public()
 		}
@@ -267,7 +267,7 @@ func TestStolenKeyCarriesForNoOtherDevice(t *testing.T) {
 	defer s.Close()
 	v := clienttest.ReadNamed(t, s, good.ID())
 	defer v.Close()
-	k := backuprun.CarryOf(v, snapshot.Compacted, nil)
+	k := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{})
 	k.Info.Carried.From, k.Info.Carried.Height = "a later backup", 100
 	_, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 	if err := errors.Join(err, os.Truncate(filepath.Join(s.Replica.Home.VaultDir(s.Replica.Profile.Name), "signed"), 0)); err != nil {

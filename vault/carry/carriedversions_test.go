@@ -88,7 +88,7 @@ func TestForeignReplacementNeedsItsOwnName(t *testing.T) {
 	defer to.Close()
 	v := clienttest.ReadNamed(t, s, good.ID())
 	defer v.Close()
-	k := backuprun.CarryOf(v, snapshot.Compacted, nil)
+	k := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{})
 	k.Info.Host += "-other"
 	foreign, err := backuprun.Run(ctx, s, backuprun.Backup{Carry: k})
 	if err := errors.Join(err, os.Truncate(filepath.Join(s.Replica.Home.VaultDir(s.Replica.Profile.Name), "signed"), 0)); err != nil {

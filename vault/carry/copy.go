@@ -43,7 +43,8 @@ type Copy struct {
 	Lacks     []Lack
 	MoreLacks bool
 
-	gaps     *snapshot.Gaps // nil unless it is a move
+	gaps     *snapshot.Gaps       // nil unless it is a move
+	memory   *snapshot.CopyMemory // during Run
 	from, to *vault.Session
 	origins  lineage // as of the plan
 	pairs    []pair
@@ -220,8 +221,10 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 // New and earlier copies get the holds of their originals.
 func (c *Copy) Run(ctx context.Context, b backuprun.Backup, done func(catalog.Snapshot, backuprun.Result)) (err error) {
 	defer c.from.Content.ShareSegments()()
+	c.memory = snapshot.NewCopyMemory(snapshot.UsualRoom())
 	before := len(c.pairs)
 	defer func() {
+		c.memory = nil
 		if len(c.pairs) > before {
 			c.warnUntagged(ctx, c.pairs[before:])
 		}
@@ -283,7 +286,8 @@ func (c *Copy) one(ctx context.Context, b backuprun.Backup, snap catalog.Snapsho
 		Info: info, List: source, KeepSource: true, Barred: c.short.Lost,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 			lacks = c.watchGaps(snap)
-			root, stats, err := snapshot.Copier{From: v, To: to, Earlier: earlier, Gaps: c.gaps, KeepPieces: c.gaps != nil}.Copy(ctx, snap.Info.Root)
+			copier := snapshot.Copier{From: v, To: to, Earlier: earlier, Gaps: c.gaps, KeepPieces: c.gaps != nil, Memory: c.memory}
+			root, stats, err := copier.Copy(ctx, snap.Info.Root)
 			if err == nil {
 				b.Carry.Info, err = lacks.mark(info)
 			}

@@ -70,7 +70,7 @@ func TestCopyNoticesTheUndoingOfAReplacementUnderAnotherHost(t *testing.T) {
 	defer thief.Close()
 	v := clienttest.ReadNamed(t, thief, genuine)
 	defer v.Close()
-	lie := backuprun.CarryOf(v, snapshot.Compacted, func(at string, _ *snapshot.Node) bool { return filepath.Base(at) == "orders" })
+	lie := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{Exclude: func(at string, _ *snapshot.Node) bool { return filepath.Base(at) == "orders" }})
 	lie.Info.Host += "x"
 	fake, err := backuprun.Run(t.Context(), thief, backuprun.Backup{Carry: lie})
 	if err != nil {
@@ -156,7 +156,7 @@ func TestCopyOfAFalseClaimHidesNoObject(t *testing.T) {
 	copyAndGet()
 	junk := clienttest.ReadNamed(t, till, add(backuprun.Backup{Name: "invoice", Stream: strings.NewReader("junk"), Object: true}).ID())
 	defer junk.Close()
-	lie := backuprun.CarryOf(junk, snapshot.Compacted, nil)
+	lie := backuprun.CarryOf(junk, snapshot.Compacted, snapshot.Copier{})
 	lie.Info.Object = invoice
 	add(backuprun.Backup{Carry: lie})
 	copyAndGet()
@@ -174,7 +174,7 @@ func TestCopyTakesNoRevokedDevicesWord(t *testing.T) {
 	defer thief.Close()
 	v := clienttest.ReadNamed(t, thief, genuine)
 	defer v.Close()
-	lie := backuprun.CarryOf(v, snapshot.Compacted, nil)
+	lie := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{})
 	lie.Info.Carried.Time = snapshot.Time{1000}
 	fake, err := backuprun.Run(ctx, thief, backuprun.Backup{Carry: lie})
 	if err != nil {

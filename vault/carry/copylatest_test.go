@@ -63,7 +63,7 @@ func TestLatestNamesNoThiefsSnapshot(t *testing.T) {
 			must(err)
 		} else {
 			v := clienttest.ReadNamed(t, s, genuine.ID())
-			claim := backuprun.CarryOf(v, snapshot.Compacted, nil)
+			claim := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{})
 			claim.Info.Carried.From, claim.Info.Carried.First = "a later backup", ""
 			claim.Info.Carried.Time = snapshot.TimeOf(genuine.When().Add(time.Hour))
 			_, err = backuprun.Run(ctx, s, backuprun.Backup{Carry: claim})
@@ -108,7 +108,7 @@ func TestRewriteMakesNoOtherDevicesClaimACopy(t *testing.T) {
 	defer s.Close()
 	v := clienttest.ReadNamed(t, s, junk)
 	defer v.Close()
-	claim := backuprun.CarryOf(v, snapshot.Copied, nil)
+	claim := backuprun.CarryOf(v, snapshot.Copied, snapshot.Copier{})
 	claim.Info.Carried.From, claim.Info.Carried.Height = id, 1
 	forged, err := backuprun.Run(t.Context(), s, backuprun.Backup{Carry: claim})
 	if err != nil {

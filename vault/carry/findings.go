@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/sweep"
@@ -62,10 +61,10 @@ func (r *Rewrite) examine(ctx context.Context, secret *secrets) error {
 		if secret.Len() == 0 {
 			continue
 		}
-		byContent := search{}
+		byContent := &snapshot.Once[copies]{}
 		for _, f := range r.Findings {
 			if f.Err == nil {
-				f.Err = byContent.in(ctx, r.s, f.Snapshot, r.sameContent(ctx, f, secret))
+				f.Err = r.findCopies(ctx, f, secret, byContent)
 			}
 		}
 		if lanes == nil {
@@ -89,60 +88,13 @@ func (r *Rewrite) collect(ctx context.Context, secret *secrets) error {
 			err = cmp.Or(err, secret.Put(id, true))
 		}
 	}
-	byName := search{}
+	byName := &snapshot.Once[matches]{}
 	for _, f := range r.Findings {
 		if f.Err == nil {
-			f.Paths, f.Matches, f.Files, f.Bytes = nil, 0, 0, 0
-			f.Err = byName.in(ctx, r.s, f.Snapshot, r.matching(ctx, f, secret))
+			f.Err = r.findMatches(ctx, f, secret, byName)
 		}
 	}
 	return cmp.Or(err, ctx.Err())
-}
-
-func (r *Rewrite) matching(ctx context.Context, f *Finding, secret *secrets) visitor {
-	top := "" // the last path that matched, with a slash
-	return func(src snapshot.Source, at string, n *snapshot.Node) (bool, error) {
-		if !r.exclude.Excludes(at) { // asked also below top, so that every pattern that matches is noted
-			return false, nil
-		}
-		if top == "" || !strings.HasPrefix(at, top) {
-			if top, f.Matches = at+"/", f.Matches+1; len(f.Paths) < mostNamed {
-				f.Paths = append(f.Paths, at)
-			}
-		}
-		if n.Type == snapshot.File {
-			f.Files, f.Bytes = f.Files+1, f.Bytes+n.Size
-		}
-		if !f.chosen {
-			return true, nil
-		}
-		return true, eachChunk(ctx, src, n, func(id seal.ChunkID) error {
-			if err := secret.Put(id, true); err != nil {
-				return fmt.Errorf("list the excluded chunks: %w", err)
-			}
-			return nil
-		})
-	}
-}
-
-func (r *Rewrite) sameContent(ctx context.Context, f *Finding, secret *secrets) visitor {
-	return func(src snapshot.Source, at string, n *snapshot.Node) (found bool, err error) {
-		err = eachChunk(ctx, src, n, func(id seal.ChunkID) error {
-			goes, ok := secret.Get(id)
-			if !ok || r.exclude.Excludes(at) {
-				return nil
-			}
-			if goes && !found {
-				r.trace.add(id)
-			}
-			found = true
-			return secret.Put(id, goes && (!f.chosen || f.Request.Defined()))
-		})
-		if found && len(f.Copies) < mostNamed && !slices.Contains(f.Copies, at) {
-			f.Copies = append(f.Copies, at)
-		}
-		return found, err
-	}
 }
 
 type numbered struct {

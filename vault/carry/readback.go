@@ -13,10 +13,8 @@ import (
 	"holdfast/vault/replica/history"
 )
 
-const (
-	readBackRows = 4096    // of several files, so that small ones are fetched together
-	mostReadBack = 1 << 19 // chunks and folders that are remembered as read; after that some are read twice
-)
+// readBackRows are of several files, so that small ones are fetched together.
+const readBackRows = 4096
 
 // ReadBack fetches and verifies every file of some snapshots, and returns how many bytes that took. Those up to a
 // height were read before: what a later one shares with the last of them is not fetched again. All are of one lane.
@@ -31,7 +29,8 @@ func ReadBack(ctx context.Context, s *vault.Session, copies []history.Link, read
 		}
 	}
 	defer s.Content.ShareSegments()()
-	r := readBack{seen: map[seal.ChunkID]bool{}}
+	r := readBack{}
+	r.seen.Room = 2 * snapshot.UsualRoom()
 	for _, l := range copies {
 		r.fetches = l.Entry.Height > readBefore
 		if !r.fetches && (!grown[l.Entry.Source] || known[l.Entry.Source] != l.Entry.Height) {
@@ -45,22 +44,20 @@ func ReadBack(ctx context.Context, s *vault.Session, copies []history.Link, read
 }
 
 type readBack struct {
-	seen    map[seal.ChunkID]bool
-	fetches bool // or else the chunks are only noted as seen
+	parts   snapshot.Once[struct{}]
+	seen    snapshot.Memo[seal.ChunkID, struct{}] // a chunk that it has dropped is read twice
+	fetches bool                                  // or else the chunks are only noted as seen
 	rows    []byte
 	bytes   int64
 }
 
 // isNew notes a chunk, and reports whether it has not been seen.
 func (r *readBack) isNew(id seal.ChunkID) bool {
-	if r.seen[id] {
-		return false
+	_, isKnown := r.seen.Get(id)
+	if !isKnown {
+		r.seen.Put(id, struct{}{}, 0, 1)
 	}
-	if len(r.seen) >= mostReadBack {
-		clear(r.seen)
-	}
-	r.seen[id] = true
-	return true
+	return !isKnown
 }
 
 func (r *readBack) snapshot(ctx context.Context, s *vault.Session, l history.Link) error {
@@ -78,12 +75,9 @@ func (r *readBack) snapshot(ctx context.Context, s *vault.Session, l history.Lin
 		return err
 	}
 	defer v.Close()
-	err = walk(ctx, v, snap, func(_ string, n *snapshot.Node) error {
-		if n.Type == snapshot.Dir && !r.isNew(n.Tree) {
-			return snapshot.SkipDir
-		}
+	_, err = foldView(ctx, v, snapshot.Fold[struct{}]{Once: &r.parts, Node: func(_ *struct{}, _ string, n *snapshot.Node) error {
 		return snapshot.Rows(ctx, v, n, func(rows []byte) error { return r.add(ctx, v, rows) })
-	})
+	}})
 	if err != nil {
 		return err
 	}

@@ -152,6 +152,7 @@ func (r *Rewrite) Run(ctx context.Context, b backuprun.Backup) error {
 	if err := backuprun.Retire(r.s, r.barred); err != nil {
 		return err
 	}
+	memory := snapshot.NewCopyMemory(snapshot.UsualRoom())
 	for _, f := range r.With(Replace) {
 		if err := r.renew(ctx); err != nil {
 			return err
@@ -159,7 +160,7 @@ func (r *Rewrite) Run(ctx context.Context, b backuprun.Backup) error {
 		if f.Action != Replace || r.s.Replica.Releases.IsForgotten(f.Snapshot.Link.CID) {
 			continue // a replacement would undo its deletion
 		}
-		made, err := r.replace(ctx, b, f)
+		made, err := r.replace(ctx, b, f, memory)
 		switch {
 		case err == nil:
 			f.replacedBy(made)
@@ -189,21 +190,19 @@ func (r *Rewrite) Run(ctx context.Context, b backuprun.Backup) error {
 	return r.saveTrace()
 }
 
-func (r *Rewrite) replace(ctx context.Context, b backuprun.Backup, f *Finding) (catalog.Snapshot, error) {
+func (r *Rewrite) replace(ctx context.Context, b backuprun.Backup, f *Finding, memory *snapshot.CopyMemory) (catalog.Snapshot, error) {
 	v, err := r.s.Catalog.Read(ctx, f.Snapshot, nil)
 	if err != nil {
 		return catalog.Snapshot{}, err
 	}
 	defer v.Close()
-	b.Carry = backuprun.CarryOf(v, snapshot.Compacted, nil) // it only shares a segment
+	b.Carry = backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{Memory: memory}) // it only shares a segment
 	if f.Matches > 0 {
 		omitted, omit := f.Snapshot.Info.OmitMore()
-		b.Carry = backuprun.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool {
-			goes := r.exclude.Excludes(at)
-			if goes {
-				omit(at)
-			}
-			return goes
+		b.Carry = backuprun.CarryOf(v, snapshot.Rewritten, snapshot.Copier{
+			Exclude:    func(at string, _ *snapshot.Node) bool { return r.exclude.Excludes(at) },
+			MayExclude: func(folder string) bool { return mayMatchIn(r.exclude, folder) },
+			Excluded:   omit, Memory: memory,
 		})
 		b.Carry.Info.Omitted = omitted
 	}

@@ -2,95 +2,81 @@ package carry
 
 import (
 	"context"
-	"path"
 	"slices"
-
-	"github.com/zeebo/blake3"
 
 	"holdfast/seal"
 	"holdfast/snapshot"
-	"holdfast/vault"
 	"holdfast/vault/catalog"
 )
-
-// mostRemembered bounds the folders that a search keeps in memory.
-const mostRemembered = 1 << 20
-
-// visitor is told of a node, and reports whether it is what is looked for.
-type visitor func(src snapshot.Source, path string, n *snapshot.Node) (bool, error)
-
-// search asks one question of many snapshots. It holds the folders in which nothing was found, by path and
-// tree, and does not enter them again.
-type search map[[32]byte]bool
-
-func (clean search) in(ctx context.Context, s *vault.Session, snap catalog.Snapshot, visit visitor) error {
-	v, err := s.Catalog.Read(ctx, snap, nil)
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	entered := map[[32]byte][32]byte{} // by the hash of the path
-	err = walk(ctx, v, snap, func(at string, n *snapshot.Node) error {
-		if n.Type == snapshot.Dir {
-			key := blake3.Sum256(slices.Concat(n.Tree[:], []byte(at)))
-			if clean[key] {
-				return snapshot.SkipDir
-			}
-			if len(clean)+len(entered) < mostRemembered {
-				entered[blake3.Sum256([]byte(at))] = key
-			}
-		}
-		found, err := visit(v, at, n)
-		for ; found && at != "/"; at = path.Dir(at) {
-			delete(entered, blake3.Sum256([]byte(at)))
-		}
-		return err
-	})
-	for _, key := range entered {
-		clean[key] = err == nil
-	}
-	return err
-}
 
 // uncounted is how many more nodes a tree may have than its snapshot says: a checkpoint's counts are approximate.
 const uncounted = 1 << 20
 
-// walk is snapshot.Walk with a bound on the number of nodes.
-func walk(ctx context.Context, src snapshot.Source, snap catalog.Snapshot, f func(string, *snapshot.Node) error) error {
+// mostNodes bounds the walk of a snapshot.
+func mostNodes(snap catalog.Snapshot) int64 {
 	stats := snap.Info.Stats
-	left := min(stats.Files+stats.Dirs+stats.Others+uncounted, snapshot.MaxCopied)
-	return snapshot.Walk(ctx, src, snap.Info.Root, "/", func(at string, n *snapshot.Node) error {
-		if left--; left < 0 {
-			return snapshot.ErrManyNodes
-		}
-		return f(at, n)
-	})
+	return stats.Files + stats.Dirs + stats.Others + uncounted
 }
 
-// Chunks calls f with the tree objects and data chunks of a snapshot, some more than once. It skips the
-// folders and chunk lists in entered, and adds those that it enters.
-func Chunks(ctx context.Context, v *catalog.View, entered map[seal.ChunkID]bool, f func(seal.Kind, seal.ChunkID) error) error {
-	src := checkedTrees{v, f}
-	enter := func(id seal.ChunkID) bool {
-		isNew := !entered[id]
-		if isNew && len(entered) < mostRemembered {
-			entered[id] = true
-		}
-		return isNew
-	}
-	return walk(ctx, src, v.Snapshot, func(_ string, n *snapshot.Node) error {
-		if n.Type == snapshot.Dir && !enter(n.Tree) {
-			return snapshot.SkipDir
-		}
-		n = n.WithLists(enter)
-		return eachChunk(ctx, src, n, func(id seal.ChunkID) error { return f(seal.KindData, id) })
+func rootOf(v *catalog.View) snapshot.Folder {
+	return snapshot.Folder{Source: v, Tree: v.Snapshot.Info.Root}
+}
+
+// foldView sums up an open snapshot.
+func foldView[V any](ctx context.Context, v *catalog.View, f snapshot.Fold[V]) (V, error) {
+	return f.Run(ctx, rootOf(v), mostNodes(v.Snapshot))
+}
+
+// mayMatchIn is false for a folder in which nothing is excluded at any depth.
+func mayMatchIn(exclude *snapshot.Matcher, folder string) bool {
+	return exclude.Excludes(folder) || exclude.Below(folder)
+}
+
+// Lister lists the chunks of many snapshots, and leaves out what it remembers to have listed. The zero value is ready.
+type Lister struct {
+	parts snapshot.Once[struct{}]
+	lists snapshot.Memo[seal.ChunkID, struct{}]
+}
+
+// Chunks calls f with the tree objects and data chunks of a snapshot, some more than once. After an error the Lister
+// must not be used again.
+func (l *Lister) Chunks(ctx context.Context, v *catalog.View, f func(seal.Kind, seal.ChunkID) error) error {
+	l.lists.Room = snapshot.UsualRoom()
+	_, err := foldView(ctx, v, snapshot.Fold[struct{}]{
+		Once:   &l.parts,
+		Object: func(_ *struct{}, id seal.ChunkID) error { return f(seal.KindTree, id) },
+		Node: func(_ *struct{}, _ string, n *snapshot.Node) error {
+			if len(n.List) > 0 {
+				n = n.WithLists(l.isNewList)
+			}
+			return eachObject(ctx, v, n, f)
+		},
 	})
+	return err
+}
+
+func (l *Lister) isNewList(id seal.ChunkID) bool {
+	_, isKnown := l.lists.Get(id)
+	l.lists.Put(id, struct{}{}, 0, 1)
+	return !isKnown
+}
+
+// eachObject calls f with the chunk lists of a node, and then with its data chunks.
+func eachObject(ctx context.Context, src snapshot.Source, n *snapshot.Node, f func(seal.Kind, seal.ChunkID) error) error {
+	for _, id := range n.Lists() {
+		if err := f(seal.KindTree, id); err != nil {
+			return err
+		}
+	}
+	return eachChunk(ctx, src, n, func(id seal.ChunkID) error { return f(seal.KindData, id) })
 }
 
 // eachChunk calls f with the data chunks of a node. A chunk list that repeats is read once.
 func eachChunk(ctx context.Context, src snapshot.Source, n *snapshot.Node, f func(seal.ChunkID) error) error {
-	seen := map[seal.ChunkID]int{}
-	n = n.WithLists(func(id seal.ChunkID) bool { seen[id]++; return seen[id] == 1 })
+	if len(n.List) > 0 {
+		seen := map[seal.ChunkID]int{}
+		n = n.WithLists(func(id seal.ChunkID) bool { seen[id]++; return seen[id] == 1 })
+	}
 	return snapshot.Rows(ctx, src, n, func(rows []byte) error {
 		for row := range slices.Chunk(rows, snapshot.RowSize) {
 			if err := f(snapshot.RowAt(row, 0).ID); err != nil {

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-
-	"github.com/zeebo/blake3"
+	"unique"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/wire"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault"
@@ -55,6 +53,9 @@ type Verifier struct {
 	barred  map[ident.CID]bool // segments that no replacement may keep
 	needed  map[ident.CID]bool // segments of the verified replacements
 	origins lineage            // made when needed
+
+	keeping   keptCheck
+	comparing comparisons
 }
 
 // NewVerifier returns a Verifier for replacements that have all files. It adds their segments to needed.
@@ -75,30 +76,44 @@ func (r *Verifier) Verify(ctx context.Context, old, made catalog.Snapshot) error
 	if err != nil {
 		return err
 	}
-	got, err := r.digest(ctx, made, nil, func(kind seal.Kind, id seal.ChunkID) error {
-		places, err := r.s.Replica.Index.Places(kind, id)
-		if err == nil && !slices.ContainsFunc(places, func(p index.Place) bool { return kept[p.Segment] && p.Lane == r.s.Replica.Device() }) {
-			err = fmt.Errorf("%w: it does not keep chunk %v", ErrIncomplete, id)
-		}
+	if err := r.verifyTrees(ctx, old, made, kept); err != nil {
 		return err
-	})
-	want := got
-	if err == nil && (r.exclude != nil || old.Info.Root != made.Info.Root) {
-		want, err = r.digest(ctx, old, r.exclude, func(seal.Kind, seal.ChunkID) error { return nil })
 	}
-	if err == nil && (got != want || made.Info.Partial != old.Info.Partial) {
-		return fmt.Errorf("%w: their files differ", ErrIncomplete)
+	if made.Info.Partial != old.Info.Partial {
+		return errFilesDiffer
 	}
-	if err == nil {
-		for id := range kept {
-			r.needed[id] = true
-		}
+	for segment := range kept {
+		r.needed[segment.Value()] = true
 	}
-	return err
+	return nil
+}
+
+func (r *Verifier) verifyTrees(ctx context.Context, old, made catalog.Snapshot, kept witnesses) error {
+	after, err := r.s.Catalog.Read(ctx, made, nil)
+	if err != nil {
+		return err
+	}
+	defer after.Close()
+	places := func(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
+		return r.s.Replica.Index.Places(kind, id)
+	}
+	check := keptRun{&r.keeping, places, r.s.Replica.Device(), kept}
+	if err := check.run(ctx, rootOf(after), mostNodes(made)); err != nil {
+		return err
+	}
+	if r.exclude == nil && old.Info.Root == made.Info.Root {
+		return nil
+	}
+	before, err := r.s.Catalog.Read(ctx, old, nil)
+	if err != nil {
+		return err
+	}
+	defer before.Close()
+	return r.comparing.compare(ctx, rootOf(before), rootOf(after), r.exclude, mostNodes(old))
 }
 
 // keptBy returns the segments in the reference set of one of this device's snapshots.
-func (r *Verifier) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident.CID]bool, error) {
+func (r *Verifier) keptBy(ctx context.Context, made catalog.Snapshot) (witnesses, error) {
 	reader := r.s.Content.Reader(nil)
 	defer reader.Close()
 	lane, _, err := r.s.Content.LoadIndex(ctx, reader, r.s.Replica.Device(), made.Link.Entry.Height) // a missing part shows as a missing chunk
@@ -117,52 +132,17 @@ func (r *Verifier) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident
 	if err != nil {
 		return nil, err
 	}
-	kept := map[ident.CID]bool{}
+	kept := witnesses{}
 	for _, seg := range slices.Concat(lane.Segments, lent.Segments) {
 		if !set.Contains(seg.Lane, seg.Number) {
 			continue
 		}
-		if kept[seg.CID] = true; r.barred[seg.CID] {
+		kept.add(unique.Make(seg.CID))
+		if r.barred[seg.CID] {
 			return nil, fmt.Errorf("%w: it keeps segment %.8s, which is to be deleted", ErrIncomplete, seg.CID.Hex())
 		}
 	}
 	return kept, nil
-}
-
-// digest hashes all paths, attributes and chunk IDs of a snapshot, and has check judge each chunk.
-func (r *Verifier) digest(ctx context.Context, snap catalog.Snapshot, exclude *snapshot.Matcher, check func(seal.Kind, seal.ChunkID) error) (sum [32]byte, err error) {
-	v, err := r.s.Catalog.Read(ctx, snap, nil)
-	if err != nil {
-		return sum, err
-	}
-	defer v.Close()
-	src, h := checkedTrees{v, check}, blake3.New()
-	err = walk(ctx, src, snap, func(at string, n *snapshot.Node) error {
-		if exclude.Excludes(at) {
-			return nil
-		}
-		flat := *n
-		flat.Name, flat.Tree = []byte(at), seal.ChunkID{}
-		p, err := wire.Encode(flat)
-		if err != nil {
-			return err
-		}
-		h.Write(p)
-		return eachChunk(ctx, src, n, func(id seal.ChunkID) error { return check(seal.KindData, id) })
-	})
-	return [32]byte(h.Sum(nil)), err
-}
-
-type checkedTrees struct {
-	snapshot.Source
-	check func(seal.Kind, seal.ChunkID) error
-}
-
-func (c checkedTrees) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error) {
-	if err := c.check(seal.KindTree, id); err != nil {
-		return nil, err
-	}
-	return c.Source.Tree(ctx, id)
 }
 
 // CheckMargin also judges the replacements of earlier runs, which may have ended with ErrThin.

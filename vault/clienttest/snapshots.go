@@ -108,7 +108,7 @@ func CarryNamed(t *testing.T, s *vault.Session, ref string, why snapshot.Reason,
 	t.Helper()
 	v := ReadNamed(t, s, ref)
 	defer v.Close()
-	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Carry: backuprun.CarryOf(v, why, func(_ string, n *snapshot.Node) bool { return string(n.Name) == without })})
+	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Carry: backuprun.CarryOf(v, why, snapshot.Copier{Exclude: func(_ string, n *snapshot.Node) bool { return string(n.Name) == without }})})
 	if err != nil {
 		t.Fatal(err)
 	}

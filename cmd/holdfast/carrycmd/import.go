@@ -86,7 +86,7 @@ func explainRestic(err error) error {
 }
 
 func importRestic(ctx context.Context, a *cli.App, m *restic.Import, all []restic.Snapshot) error {
-	defer cli.CollectSooner()()
+	defer cli.CollectForBackup()()
 	s, err := a.OpenToAdd(ctx)
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 
 // Carrying shows the progress of run, which makes snapshots of existing ones.
 func Carrying(ctx context.Context, a *cli.App, s *vault.Session, run func(backuprun.Backup) error) error {
-	defer cli.CollectSooner()()
+	defer cli.CollectForBackup()()
 	count := &object.Counters{}
 	bars := Start(ctx, a, []Stage{{Name: "place", Done: count.Placed.Load, Total: count.Coded.Load}}, func(m StatusMessage) cli.Message {
 		placed := m.BytesDone

@@ -20,7 +20,7 @@ import (
 type counter struct {
 	*usage
 	s        *vault.Session
-	entered  map[seal.ChunkID]bool
+	lister   *carry.Lister
 	borrowed map[ident.CID]*extents // by the other lane's segment
 	recent   []uint64               // beginnings of IDs that were counted; it only spares the index
 	waiting  []seal.ChunkID         // data chunks of the present snapshot that are not counted yet
@@ -31,7 +31,7 @@ type counter struct {
 func newCounter(ctx context.Context, u *usage, s *vault.Session) *counter {
 	recent := min(1<<10*(len(u.segments)+1), mostRecent)
 	return &counter{
-		usage: u, s: s, entered: map[seal.ChunkID]bool{}, borrowed: map[ident.CID]*extents{},
+		usage: u, s: s, lister: &carry.Lister{}, borrowed: map[ident.CID]*extents{},
 		recent: make([]uint64, recent), atOnce: index.ManyAtOnce(), step: steps.Begin(ctx, "measure", "chunk", 0),
 	}
 }
@@ -51,7 +51,7 @@ func (c *counter) snapshot(ctx context.Context, st *Step) error {
 		return err
 	}
 	defer v.Close()
-	err = carry.Chunks(ctx, v, c.entered, c.chunk)
+	err = c.lister.Chunks(ctx, v, c.chunk)
 	return cmp.Or(err, c.countWaiting())
 }
 

@@ -31,9 +31,10 @@ func (p *Plan) Run(ctx context.Context, s *vault.Session, b backuprun.Backup) (o
 	if err := p.renew(ctx, s); err != nil {
 		return nil, err
 	}
+	memory := snapshot.NewCopyMemory(snapshot.UsualRoom())
 	// Newest first: the chunks that will be needed longest end up together.
 	for _, st := range slices.Backward(p.With(Repack)) {
-		if err := p.note(ctx, st, p.replace(ctx, s, b, st.Snapshot, barred)); err != nil {
+		if err := p.note(ctx, st, p.replace(ctx, s, b, st.Snapshot, repacking{barred, memory})); err != nil {
 			return nil, err
 		}
 	}
@@ -94,8 +95,14 @@ func (p *Plan) note(ctx context.Context, st *Step, err error) error {
 	return fmt.Errorf("repack snapshot %.8s: %w", st.Snapshot.ID(), err)
 }
 
+// repacking is what the replacements of one run share.
+type repacking struct {
+	barred map[ident.CID]bool
+	memory *snapshot.CopyMemory
+}
+
 // replace skips a snapshot whose deletion was requested meanwhile: a replacement would undo that.
-func (p *Plan) replace(ctx context.Context, s *vault.Session, b backuprun.Backup, snap catalog.Snapshot, barred map[ident.CID]bool) error {
+func (p *Plan) replace(ctx context.Context, s *vault.Session, b backuprun.Backup, snap catalog.Snapshot, run repacking) error {
 	asked, _, err := carry.Deletions(ctx, s)
 	s.Replica.SyncReleases(ctx)
 	if err != nil || asked[snap.Link.CID].Defined() || s.Replica.Releases.IsForgotten(snap.Link.CID) {
@@ -106,10 +113,10 @@ func (p *Plan) replace(ctx context.Context, s *vault.Session, b backuprun.Backup
 		return err
 	}
 	defer v.Close()
-	b.Carry, b.KeepBytes = backuprun.CarryOf(v, snapshot.Compacted, nil), leastGain
+	b.Carry, b.KeepBytes = backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{Memory: run.memory}), leastGain
 	b.Carry.KeepSource, b.Carry.Deferred = true, p.deferred
 	write := b.Carry.Write
-	b.Carry.Barred, b.Carry.Write = barred, func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
+	b.Carry.Barred, b.Carry.Write = run.barred, func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 		root, stats, err := write(ctx, to)
 		if err == nil && root != snap.Info.Root {
 			err = fmt.Errorf("%w: its tree would change", carry.ErrIncomplete)

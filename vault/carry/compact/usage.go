@@ -103,7 +103,7 @@ func (u *usage) measure(ctx context.Context, s *vault.Session, steps []*Step) er
 		}
 		if st.Why = c.snapshot(ctx, st); st.Why != nil {
 			st.Action = carry.Unknown
-			clear(c.entered)
+			c.lister = &carry.Lister{}
 		}
 	}
 	return ctx.Err()

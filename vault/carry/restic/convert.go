@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"sync/atomic"
 
 	"holdfast/seal"
@@ -31,97 +29,70 @@ type Dropped struct {
 	Xattrs    int64 // entries that are stored without some of their extended attributes
 }
 
-// converter writes restic's trees into commits. It remembers what the files and folders of each
-// source's last snapshot have become, and reads them again only if the commit cannot reuse them.
+// converter writes restic's trees into commits. It remembers what files and folders have become, and reads them again
+// only if it has had to forget them, or if the commit cannot reuse them.
 type converter struct {
 	repo    *Repository
 	read    *atomic.Int64 // bytes of files and listings
-	folders map[ID]*folder
-	files   map[ID]*file   // by contentKey
-	last    map[string]int // by source: the pass of its last snapshot
+	folders snapshot.Memo[ID, *folder]
+	files   snapshot.Memo[ID, *file] // by contentKey
 
-	to   snapshot.Store
-	pass int // counts the calls of convert
-	open int // bytes of the listings from the root to the current folder
+	to     snapshot.Store
+	reuser snapshot.Reuser
+	early  map[ID]listing // see readAhead
+	open   int            // bytes of the listings from the root to the current folder
 }
 
 // folder is a converted tree blob.
 type folder struct {
 	tree    seal.ChunkID
-	stats   snapshot.Stats // of all below it, as are dropped and levels
+	stats   snapshot.Stats // of all below it, as are the other fields
 	dropped Dropped
 	levels  int
-
-	objects []seal.ChunkID // its own tree objects, and its files' chunk lists
-	files   []*file
-	folders []*folder
-	pass    int // the last one whose commit refers to all of it
+	needs   snapshot.Needs
 }
 
 func newConverter(r *Repository, read *atomic.Int64) *converter {
-	return &converter{repo: r, read: read, folders: map[ID]*folder{}, files: map[ID]*file{}, last: map[string]int{}}
+	c := &converter{repo: r, read: read}
+	c.folders.Room = snapshot.UsualRoom()
+	c.files.Room = 8 * snapshot.UsualRoom() // a forgotten file is read from the repository again
+	return c
 }
 
 func (c *converter) convert(ctx context.Context, s Snapshot, to snapshot.Store) (*folder, error) {
-	c.to = to
-	c.pass++
-	root, err := c.folder(ctx, s.Tree, "", 0)
-	if err != nil {
-		return nil, err
-	}
-	c.last[s.source()] = c.pass
-	current := map[int]bool{}
-	for _, pass := range c.last {
-		current[pass] = true
-	}
-	maps.DeleteFunc(c.folders, func(_ ID, f *folder) bool { return !current[f.pass] })
-	maps.DeleteFunc(c.files, func(_ ID, f *file) bool { return !current[f.pass] })
-	return root, nil
-}
-
-// reuse makes the commit refer to all of a folder, and reports whether it could.
-func (c *converter) reuse(f *folder) bool {
-	if f.pass == c.pass {
-		return true
-	}
-	ok := every(f.objects, func(id seal.ChunkID) bool { return c.to.Reuse(seal.KindTree, id) }) &&
-		every(f.files, c.reuseFile) && every(f.folders, c.reuse)
-	if ok {
-		f.pass = c.pass
-	}
-	return ok
-}
-
-func every[T any](all []T, ok func(T) bool) bool {
-	return !slices.ContainsFunc(all, func(v T) bool { return !ok(v) })
+	c.to, c.early = to, map[ID]listing{}
+	c.reuser.Begin(to)
+	return c.folder(ctx, s.Tree, "", 0)
 }
 
 func (c *converter) folder(ctx context.Context, id ID, path string, level int) (*folder, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	known := c.folders[id]
+	l, isEarly := c.early[id]
+	delete(c.early, id)
+	known, _ := c.folders.Get(id)
 	if level > snapshot.MaxLevels || known != nil && level+known.levels > snapshot.MaxLevels || c.open > maxDocument {
 		return nil, unreadable{path, errDeep}
 	}
-	if known != nil && c.reuse(known) {
+	if known != nil && c.reuser.Renew(&known.needs) {
 		return known, nil
 	}
-	p, err := c.repo.readBlob(id, maxDocument)
-	if err != nil {
-		return nil, unreadable{path, err}
+	if !isEarly || l.err != nil {
+		l = c.repo.readListing(id, maxDocument)
 	}
-	size := len(p) + len(path)
-	c.read.Add(int64(len(p)))
+	c.read.Add(int64(l.size))
+	if l.err != nil {
+		return nil, unreadable{path, l.err}
+	}
+	size := l.size + len(path)
 	c.open += size
 	defer func() { c.open -= size }()
-	entries, err := parseTree(p)
-	if err != nil {
-		return nil, unreadable{path, err}
-	}
-	f := &folder{pass: c.pass}
-	if err = c.fill(ctx, f, entries, path, level); err == nil {
-		c.folders[id] = f
+	f := &folder{}
+	err := c.fill(ctx, f, l.entries, path, level)
+	if err == nil {
+		c.reuser.Finish(&f.needs)
+		c.folders.Put(id, f, 256+f.needs.Bulk(), f.stats.Files+f.stats.Dirs)
 	} else if errors.Is(err, snapshot.ErrTree) && !errors.As(err, new(unreadable)) {
 		err = unreadable{path, err}
 	}
@@ -130,12 +101,13 @@ func (c *converter) folder(ctx context.Context, id ID, path string, level int) (
 
 // fill stores a folder's files, then its subfolders, then its listing.
 func (c *converter) fill(ctx context.Context, f *folder, entries []node, path string, level int) (err error) {
-	if f.files, err = c.storeFiles(ctx, entries, path); err != nil {
+	files, err := c.storeFiles(ctx, entries, path)
+	if err != nil {
 		return err
 	}
-	sink, files := recorder{c.to, f}, f.files
+	sink := f.needs.Into(c.to)
 	nodes := make([]snapshot.Node, 0, len(entries))
-	for _, e := range entries {
+	for i, e := range entries {
 		if e.irregular() {
 			f.dropped.Irregular++
 			continue
@@ -143,10 +115,12 @@ func (c *converter) fill(ctx context.Context, f *folder, entries []node, path st
 		n := e.metadata()
 		switch n.Type {
 		case snapshot.File:
+			f.needs.Add(&files[0].needs)
 			err, files = n.SetContent(ctx, sink, files[0].content), files[1:]
 			f.stats.Files++
 			f.stats.Bytes += n.Size
 		case snapshot.Dir:
+			c.readAhead(entries[i:])
 			var sub *folder
 			if sub, err = c.folder(ctx, e.Subtree, path+"/"+e.Name, level+1); err == nil {
 				n.Tree, err = sub.tree, f.add(sub)
@@ -170,7 +144,8 @@ func (c *converter) fill(ctx context.Context, f *folder, entries []node, path st
 }
 
 func (f *folder) add(sub *folder) error {
-	f.folders, f.levels = append(f.folders, sub), max(f.levels, sub.levels+1)
+	f.needs.Add(&sub.needs)
+	f.levels = max(f.levels, sub.levels+1)
 	f.stats.Files += sub.stats.Files
 	f.stats.Dirs += sub.stats.Dirs + 1
 	f.stats.Others += sub.stats.Others
@@ -182,16 +157,4 @@ func (f *folder) add(sub *folder) error {
 		return snapshot.ErrManyNodes
 	}
 	return nil
-}
-
-// recorder notes the tree objects that a folder consists of.
-type recorder struct {
-	snapshot.Sink
-	folder *folder
-}
-
-func (r recorder) Tree(ctx context.Context, object []byte) (seal.ChunkID, error) {
-	id, err := r.Sink.Tree(ctx, object)
-	r.folder.objects = append(r.folder.objects, id)
-	return id, err
 }

@@ -2,13 +2,13 @@ package restic
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"io"
 
 	"golang.org/x/sync/errgroup"
 
-	"holdfast/seal"
 	"holdfast/snapshot"
 )
 
@@ -16,8 +16,9 @@ const readers = 4 // files that are read at once
 
 // file is a converted list of data blobs.
 type file struct {
-	content snapshot.Content
-	pass    int // the last one whose commit refers to it; 0 if it was never stored
+	content  snapshot.Content
+	needs    snapshot.Needs
+	isStored bool
 }
 
 func contentKey(blobs []ID) ID {
@@ -28,34 +29,21 @@ func contentKey(blobs []ID) ID {
 	return ID(h.Sum(nil))
 }
 
-func (c *converter) reuseFile(f *file) bool {
-	if f.pass == 0 || f.pass == c.pass {
-		return f.pass != 0
-	}
-	for i := range len(f.content.Rows) / snapshot.RowSize {
-		if !c.to.Reuse(seal.KindData, snapshot.RowAt(f.content.Rows, i).ID) {
-			return false
-		}
-	}
-	f.pass = c.pass
-	return true
-}
-
 // storeFiles returns the content of each entry that is a file, in order. Files are cut anew, so
 // later backups of the same files share their chunks.
 func (c *converter) storeFiles(ctx context.Context, entries []node, path string) (files []*file, err error) {
 	g, reading := errgroup.WithContext(ctx)
 	g.SetLimit(readers)
-	begun := map[*file]bool{}
+	begun := map[ID]*file{}
 	for _, e := range entries {
 		if snapshot.Type(e.Type) != snapshot.File {
 			continue
 		}
 		key := contentKey(e.Content)
-		f := c.files[key]
-		if f == nil || !begun[f] && !c.reuseFile(f) {
-			f = new(file) // remembered folders keep the content that their listings name
-			c.files[key], begun[f] = f, true
+		f := cmp.Or(begun[key], c.reusableFile(key))
+		if f == nil {
+			f = new(file)
+			begun[key] = f
 			g.Go(func() error {
 				if reading.Err() != nil {
 					return context.Cause(reading)
@@ -65,18 +53,34 @@ func (c *converter) storeFiles(ctx context.Context, entries []node, path string)
 		}
 		files = append(files, f)
 	}
-	return files, g.Wait()
+	err = g.Wait()
+	for key, f := range begun {
+		if f.isStored {
+			c.reuser.Finish(&f.needs)
+			c.files.Put(key, f, 64+len(f.content.Rows)+f.needs.Bulk(), f.content.Size>>10)
+		}
+	}
+	return files, err
+}
+
+// reusableFile returns a file that the commit now refers to, or nil.
+func (c *converter) reusableFile(key ID) *file {
+	f, ok := c.files.Get(key)
+	if !ok || !c.reuser.RenewRows(&f.needs, f.content.Rows) {
+		return nil
+	}
+	return f
 }
 
 func (c *converter) storeFile(ctx context.Context, f *file, blobs []ID, path string) error {
 	in := &blobReader{converter: c, blobs: blobs}
-	content, err := c.to.File(ctx, in)
+	content, err := f.needs.Into(c.to).File(ctx, in)
 	if in.err != nil {
 		return unreadable{path, in.err}
 	}
 	if err == nil {
 		content.Rows = bytes.Clone(content.Rows)
-		f.content, f.pass = content, c.pass
+		f.content, f.isStored = content, true
 	}
 	return err
 }

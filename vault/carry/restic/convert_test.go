@@ -156,7 +156,7 @@ func TestDevicesAndWindowsEntries(t *testing.T) {
 	tree := plant(t, r, `{"nodes":[{"name":"a","type":"irregular"},{"name":"b","type":"file","generic_attributes":{"windows.file_attributes":2}},{"name":"c","type":"dev","device":%d}]}`, 0x110305)
 	items, err := m.take(t, Snapshot{Tree: tree})
 	must(t, err)
-	if c, dropped := items["/c"], m.folders[tree].dropped; len(items) != 2 || c.Type != snapshot.Block || c.Dev != 259<<32|261 || dropped != (Dropped{Irregular: 1, Windows: 1}) {
+	if c, dropped := items["/c"], m.droppedIn(tree); len(items) != 2 || c.Type != snapshot.Block || c.Dev != 259<<32|261 || dropped != (Dropped{Irregular: 1, Windows: 1}) {
 		t.Errorf("%+v, %+v", items, dropped)
 	}
 }
@@ -176,7 +176,7 @@ func TestAttributesCostNoSnapshot(t *testing.T) {
 			t.Errorf("%s has %s", path, got)
 		}
 	}
-	if dropped := m.folders[tree].dropped; dropped != (Dropped{Xattrs: 1}) {
+	if dropped := m.droppedIn(tree); dropped != (Dropped{Xattrs: 1}) {
 		t.Errorf("%+v", dropped)
 	}
 }

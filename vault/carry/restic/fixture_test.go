@@ -16,6 +16,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault/vaulttest"
@@ -49,16 +50,15 @@ func fixture(t testing.TB, version string) (*Repository, []Snapshot) {
 		r.Close()
 		first, _ = unlocked.LoadOrStore(version, r)
 	}
-	r := *first.(*Repository)
+	r := &Repository{dir: dir, version: first.(*Repository).version, key: first.(*Repository).key}
 	var err error
-	r.dir = dir
 	r.zstd, err = zstd.NewReader(nil)
 	must(t, err)
 	t.Cleanup(r.Close)
 	all, err := r.Snapshots(t.Context())
 	must(t, err)
 	must(t, r.loadIndex(t.Context(), func(err error) { t.Error(err) }))
-	return &r, all
+	return r, all
 }
 
 // memory is a vault: each commit has the chunks that it refers to, and can reuse all committed ones.
@@ -66,10 +66,11 @@ type memory struct {
 	*converter
 	mu                sync.Mutex
 	committed, commit map[seal.ChunkID][]byte
+	homes             map[snapshot.Home]seal.ChunkID
 }
 
 func newMemory(r *Repository) *memory {
-	return &memory{converter: newConverter(r, new(atomic.Int64)), committed: map[seal.ChunkID][]byte{}}
+	return &memory{converter: newConverter(r, new(atomic.Int64)), committed: map[seal.ChunkID][]byte{}, homes: map[snapshot.Home]seal.ChunkID{}}
 }
 
 func (m *memory) Tree(_ context.Context, p []byte) (seal.ChunkID, error) {
@@ -90,14 +91,31 @@ func (m *memory) File(ctx context.Context, r io.Reader) (c snapshot.Content, err
 	return c, err
 }
 
-func (m *memory) Reuse(_ seal.Kind, id seal.ChunkID) bool {
+// Reuse gives each chunk a home of its own.
+func (m *memory) Reuse(_ seal.Kind, id seal.ChunkID) (snapshot.Home, bool) {
+	home := snapshot.Home{Segment: ident.SumRaw(id[:])}
+	m.homes[home] = id
+	return home, m.Keep(home)
+}
+
+func (m *memory) Keep(home snapshot.Home) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	id := m.homes[home]
 	p, ok := m.committed[id]
 	if ok {
 		m.commit[id] = p
 	}
 	return ok
+}
+
+func every[T any](all []T, ok func(T) bool) bool {
+	return !slices.ContainsFunc(all, func(v T) bool { return !ok(v) })
+}
+
+func (m *memory) droppedIn(tree ID) Dropped {
+	f, _ := m.folders.Get(tree)
+	return f.dropped
 }
 
 // item is a node with its content.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
 )
 
@@ -12,21 +13,22 @@ const maxHeader = 32 << 20
 var errHeader = fmt.Errorf("%w: malformed header", ErrDamaged)
 
 // readPack returns a range of a pack. A negative offset counts from its end.
-func (r *Repository) readPack(id ID, offset, length int64) ([]byte, error) {
-	name := id.String()
-	f, size, err := r.openFile(filepath.Join("data", name[:2], name))
-	if err != nil {
-		return nil, err
+func (r *Repository) readPack(id ID, offset, length int64) (p []byte, err error) {
+	open := func() (*os.File, int64, error) {
+		name := id.String()
+		return r.openFile(filepath.Join("data", name[:2], name))
 	}
-	defer f.Close()
-	if offset < 0 {
-		offset += size
-	}
-	if offset < 0 || offset+length > size {
-		return nil, fmt.Errorf("%w: the file is too short", ErrDamaged)
-	}
-	p := make([]byte, length)
-	_, err = f.ReadAt(p, offset)
+	err = r.packs.use(id, open, func(pack openPack) error {
+		if offset < 0 {
+			offset += pack.size
+		}
+		if offset < 0 || offset+length > pack.size {
+			return fmt.Errorf("%w: the file is too short", ErrDamaged)
+		}
+		p = make([]byte, length)
+		_, err := pack.ReadAt(p, offset)
+		return err
+	})
 	return p, err
 }
 

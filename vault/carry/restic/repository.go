@@ -40,6 +40,7 @@ type Repository struct {
 	key     key
 	zstd    *zstd.Decoder
 	index   *index // nil before loadIndex
+	packs   openPacks
 }
 
 // Open unlocks the repository in dir. It calls password only if there is one. A hint that is not
@@ -120,8 +121,11 @@ func (r *Repository) readConfig(sealed []byte) error {
 	return nil
 }
 
-// Close frees the repository's buffers.
-func (r *Repository) Close() { r.zstd.Close() }
+// Close frees the repository's buffers and files.
+func (r *Repository) Close() {
+	r.zstd.Close()
+	r.packs.closeAll()
+}
 
 // list returns the files of a folder that are named by an ID. Copies from object stores lack empty folders.
 func (r *Repository) list(folder string) (ids []ID, err error) {
