@@ -177,7 +177,15 @@ func (v visit) directory(ctx context.Context, id seal.ChunkID, d depth) {
 		v.measure(seal.KindTree, id, int64(size))
 	}
 	v.trees.each(len(o.Parts), func(i int) { v.directory(ctx, o.Parts[i], d.below(o.Kind, size)) })
-	v.trees.each(len(o.Nodes), func(i int) { v.node(ctx, &o.Nodes[i], d.below(o.Kind, size)) })
+	var further []*snapshot.Node // only those with tree objects of their own are worth a goroutine
+	for i := range o.Nodes {
+		if n := &o.Nodes[i]; n.Type == snapshot.Dir || len(n.List) > 0 {
+			further = append(further, n)
+		} else {
+			v.rows(n.Content)
+		}
+	}
+	v.trees.each(len(further), func(i int) { v.node(ctx, further[i], d.below(o.Kind, size)) })
 }
 
 func (v visit) chunkList(ctx context.Context, id seal.ChunkID) error {

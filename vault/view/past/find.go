@@ -43,12 +43,12 @@ type Match struct {
 // Find reports matches snapshot by snapshot, parents first and in the order of names.
 func (r Reader) Find(ctx context.Context, snaps []catalog.Snapshot, q Query, found func(*catalog.Snapshot, Match)) {
 	s := newSearch(q.Names, q.accepts)
-	reported := memo[Match, struct{}]{limit: memoRoom()}
+	reported := snapshot.Memo[Match, struct{}]{Room: memoRoom()}
 	repeats := func(m Match) bool {
 		m.Node = nil
-		_, ok := reported.get(m)
+		_, ok := reported.Get(m)
 		if !ok {
-			reported.put(m, struct{}{}, 100+len(m.Path))
+			reported.Put(m, struct{}{}, len(m.Path), 1)
 		}
 		return ok
 	}

@@ -28,7 +28,7 @@ type Version struct {
 // metadata alone, also inside a folder, makes a version only if metadata is set. If no snapshot has the
 // path, the versions are those of a path that looks the same: see snapshot.Snapshot.Spell.
 func (r Reader) History(ctx context.Context, snaps []catalog.Snapshot, path string, metadata bool) []*Version {
-	h := historian{Reader: r, metadata: metadata, lookups: lookups{memo[lookup, *snapshot.Node]{limit: memoRoom()}}}
+	h := historian{Reader: r, metadata: metadata, lookups: lookups{snapshot.Memo[lookup, *snapshot.Node]{Room: memoRoom()}}}
 	all := h.versions(ctx, snaps, path)
 	if h.lookAlikes = true; len(all) == 0 && !visible.Unmistakable(path) {
 		return h.versions(ctx, snaps, path)
@@ -124,7 +124,9 @@ type lookup struct {
 	name   string
 }
 
-type lookups struct{ known memo[lookup, *snapshot.Node] }
+type lookups struct {
+	known snapshot.Memo[lookup, *snapshot.Node]
+}
 
 // stateIn returns the node at a path, or nil if it was deleted. Known is false if the snapshot does not tell.
 func (l *lookups) stateIn(ctx context.Context, r Reader, s catalog.Snapshot, path string) (n *snapshot.Node, known bool) {
@@ -168,17 +170,17 @@ func (l *lookups) find(ctx context.Context, t *trees, path string) (n *snapshot.
 		}
 		key := lookup{n.Tree, name}
 		var ok bool
-		if n, ok = l.known.get(key); ok {
+		if n, ok = l.known.Get(key); ok {
 			continue
 		}
 		switch n, err = snapshot.Find(ctx, t, key.folder, name); {
 		case errors.Is(err, snapshot.ErrNotFound):
-			l.known.put(key, nil, 100)
+			l.known.Put(key, nil, 100, 1)
 		case err != nil:
 			return nil, err
 		default:
 			n = new(*n) // lets go of the rest of the folder
-			l.known.put(key, n, briefSize(n)+len(wire.MustEncode(n)))
+			l.known.Put(key, n, briefSize(n)+len(wire.MustEncode(n)), 1)
 		}
 	}
 	return n, nil

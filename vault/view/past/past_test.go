@@ -119,10 +119,10 @@ func TestFindReadsEqualSubtreesOnce(t *testing.T) {
 	want(t, "[0/a/y] []", b.find(t, r, "/a", Query{Modified: Period{time.Unix(100, 0), time.Unix(100, 0)}}), b.failed)
 
 	s := newSearch(nil, Query{Type: snapshot.File}.accepts)
-	s.summaries.limit, s.listings.limit = 0, 0
+	s.summaries.Room, s.listings.Room = 0, 0
 	var paths []string
 	r.with(b.snaps[0], func(in *trees) { s.run(t.Context(), in, func(m Match) { paths = append(paths, m.Path) }) })
-	want(t, "[/a/x.pdf /a/y /b/x.pdf /b/y] 1 1", paths, len(s.listings.young), len(s.summaries.young))
+	want(t, "[/a/x.pdf /a/y /b/x.pdf /b/y] 1 1", paths, s.listings.Len(), s.summaries.Len())
 }
 
 func TestFindFetchesInParallel(t *testing.T) {

@@ -21,8 +21,8 @@ type search struct {
 	accepts func(*snapshot.Node) bool
 
 	flights   singleflight.Group
-	summaries memo[subtree, summary]
-	listings  memo[subtree, listing]
+	summaries snapshot.Memo[subtree, summary]
+	listings  snapshot.Memo[subtree, listing]
 }
 
 const memoSize = 128 << 20
@@ -32,7 +32,7 @@ func memoRoom() int { return memory.Pick(8<<20, 16<<20, memoSize) }
 // newSearch matches all names if names is empty.
 func newSearch(names *snapshot.Matcher, accepts func(*snapshot.Node) bool) *search {
 	s := &search{names: cmp.Or(names, &snapshot.Matcher{}), accepts: accepts}
-	s.summaries.limit, s.listings.limit = memoRoom(), memoRoom()
+	s.summaries.Room, s.listings.Room = memoRoom(), memoRoom()
 	return s
 }
 
@@ -96,7 +96,7 @@ func (s *search) run(ctx context.Context, t *trees, found func(Match)) Totals {
 
 func (s *search) summarize(ctx context.Context, t *trees, at subtree, d depth) (sum summary) {
 	known := func() (ok bool) {
-		sum, ok = s.summaries.get(at)
+		sum, ok = s.summaries.Get(at)
 		return ok && (sum.failedIn == nil || sum.failedIn == t.snap)
 	}
 	if known() {
@@ -136,9 +136,9 @@ func (s *search) scan(ctx context.Context, t *trees, at subtree, d depth) (summa
 	}
 	l.items = slices.Clone(slices.DeleteFunc(l.items, func(it item) bool { return it.match == nil && !it.descends() }))
 	if len(l.items) > 0 {
-		s.listings.put(at, l, 200+l.memory())
+		s.listings.Put(at, l, 100+l.memory(), 1)
 	}
-	s.summaries.put(at, sum, 250+len(sum.first)+len(sum.last))
+	s.summaries.Put(at, sum, 150+len(sum.first)+len(sum.last), sum.Entries())
 	return sum, l
 }
 
@@ -194,7 +194,7 @@ func (r reporter) report(ctx context.Context, at subtree, path string, d depth) 
 	if !sum.matches && (sum.failedIn == nil || r.trees.failures >= snapshot.MaxFailures) {
 		return
 	}
-	l, ok := r.listings.get(at)
+	l, ok := r.listings.Get(at)
 	if !ok && sum.err == nil {
 		sum, l = r.scan(ctx, r.trees, at, d)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/sweep"
+	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 )
@@ -101,6 +102,7 @@ func (r Reader) contents(ctx context.Context, snaps []catalog.Snapshot, limit in
 	c := contents{chunks: sweep.New[chunkAt, int64](limit, chunkAt.place)}
 	for range c.chunks.Passes() {
 		c.Files, c.Bytes, c.seen = 0, 0, map[[32]byte]bool{}
+		c.parts = &snapshot.Memo[seal.ChunkID, struct{}]{Room: snapshot.UsualRoom()}
 		for _, s := range snaps {
 			r.with(s, func(t *trees) { c.node(ctx, t, "", rootOf(s), depth{}) })
 		}
@@ -117,8 +119,9 @@ func (r Reader) contents(ctx context.Context, snaps []catalog.Snapshot, limit in
 
 type contents struct {
 	Contents
-	seen   map[[32]byte]bool
-	chunks *sweep.Map[chunkAt, int64] // their lengths
+	seen   map[[32]byte]bool                      // files
+	parts  *snapshot.Memo[seal.ChunkID, struct{}] // that were counted
+	chunks *sweep.Map[chunkAt, int64]             // their lengths
 }
 
 // chunkAt is a chunk at the hash of a path, or anywhere if that is zero.
@@ -127,20 +130,41 @@ type chunkAt struct{ path, id chunkName }
 func (at chunkAt) place() uint64 { return at.path.place() ^ at.id.place() }
 
 func (c *contents) node(ctx context.Context, t *trees, path string, n *snapshot.Node, d depth) {
+	if n.Type == snapshot.Dir {
+		c.folder(ctx, t, path, t.cursor(n, d))
+		return
+	}
 	id := contentID(n)
-	if c.seen[id] {
+	if n.Type != snapshot.File || c.seen[id] {
 		return
 	}
 	c.seen[id] = true
-	if n.Type == snapshot.File {
-		c.Files, c.Bytes = c.Files+1, plus(c.Bytes, n.Size)
-		if err := snapshot.Rows(ctx, t, n, func(rows []byte) error { return c.rows(t, path, rows) }); err != nil {
-			t.fail(ctx, path, err)
-		}
-		return
+	c.Files, c.Bytes = c.Files+1, plus(c.Bytes, n.Size)
+	if err := snapshot.Rows(ctx, t, n, func(rows []byte) error { return c.rows(t, path, rows) }); err != nil {
+		t.fail(ctx, path, err)
 	}
-	in := t.cursor(n, d)
-	pairs(ctx, in, t.cursor(nil, d), path, func(path string, n, _ *snapshot.Node) { c.node(ctx, t, path, n, in.below(path)) })
+}
+
+// folder skips the tree objects that were counted, or have failed.
+func (c *contents) folder(ctx context.Context, t *trees, path string, in *cursor) {
+	for in.between() && ctx.Err() == nil {
+		id, before := in.ids[0], t.entries.Load()
+		if _, isKnown := c.parts.Get(id); isKnown {
+			in.ids = in.ids[1:]
+			continue
+		}
+		err := in.load(ctx)
+		for len(in.nodes) > 0 {
+			n := in.pop()
+			inner := path + "/" + string(n.Name)
+			c.node(ctx, t, inner, n, in.below(inner))
+		}
+		c.parts.Put(id, struct{}{}, 0, t.entries.Load()-before)
+		if err != nil {
+			t.fail(ctx, path, err)
+			return
+		}
+	}
 }
 
 func (c *contents) rows(t *trees, path string, rows []byte) error {

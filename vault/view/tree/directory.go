@@ -26,11 +26,7 @@ type treeObject struct {
 
 func (t *Tree) object(ctx context.Context, snap *catalog.Snapshot, id seal.ChunkID) (*treeObject, error) {
 	return t.objects.get(ctx, key{snap.Link.CID, id}, func(ctx context.Context) (*treeObject, error) {
-		var p []byte
-		err := t.sources.with(snap, func(src Source) (err error) {
-			p, err = src.Tree(ctx, id)
-			return err
-		})
+		p, err := t.treeBytes(ctx, snap, id)
 		if err != nil {
 			return nil, err
 		}
@@ -44,6 +40,15 @@ func (t *Tree) object(ctx context.Context, snap *catalog.Snapshot, id seal.Chunk
 		}
 		return o, nil
 	})
+}
+
+// treeBytes is for the loads of a cache.
+func (t *Tree) treeBytes(ctx context.Context, snap *catalog.Snapshot, id seal.ChunkID) (p []byte, err error) {
+	err = t.sources.with(snap, func(src Source) (err error) {
+		p, err = src.Tree(ctx, id)
+		return err
+	})
+	return p, err
 }
 
 // parts returns the tree objects that hold a directory's nodes.

@@ -58,14 +58,15 @@ const (
 
 // Tree is all snapshots of a vault. It is safe for concurrent use.
 type Tree struct {
-	cfg     Config
-	layout  atomic.Pointer[layout]
-	work    bg.Group
-	stop    context.CancelCauseFunc // of the sources
-	closed  atomic.Bool
-	sources sources
-	objects *cache[*treeObject]
-	chunks  *cache[[]byte]
+	cfg      Config
+	layout   atomic.Pointer[layout]
+	work     bg.Group
+	stop     context.CancelCauseFunc // of the sources
+	closed   atomic.Bool
+	sources  sources
+	objects  *cache[*treeObject]
+	chunks   *cache[[]byte]
+	searched *cache[[]byte] // keeps nothing: it only ends its loads with the Tree
 
 	refreshing fan.LongLock
 }
@@ -81,6 +82,7 @@ func New(ctx context.Context, cfg Config) (*Tree, error) {
 	}
 	t.objects = newCache(&t.work, memory.Pick(4<<20, 8<<20, objectRoom), func(o *treeObject) int { return o.bulk })
 	t.chunks = newCache(&t.work, memory.Pick(8<<20, 16<<20, chunkRoom), func(p []byte) int { return len(p) })
+	t.searched = newCache(&t.work, 0, func(p []byte) int { return len(p) })
 	t.sources.buckets.loads = newCache(&t.work, 2*slotBulk, func(Buckets) int { return 0 })
 	if err := t.Refresh(ctx); err != nil {
 		t.Close()

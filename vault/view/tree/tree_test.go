@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -188,6 +189,28 @@ func TestSearch(t *testing.T) {
 		if len(found.Hits) != 2 || found.Cut || found.Hits[1].Snapshot.ID() != v.All[1].ID() {
 			t.Errorf("%s: %+v", text, found)
 		}
+	}
+}
+
+func TestSearchSkipsEqualPartsOfAFolder(t *testing.T) {
+	const files, nights = 3000, 10
+	var v treetest.Vault
+	var nodes []snapshot.Node
+	for i := range files {
+		nodes = append(nodes, v.File(fmt.Sprintf("%04d", i)))
+	}
+	for night := range nights {
+		nodes[7] = v.File("0007", fmt.Sprint(night))
+		var parts []snapshot.Node
+		for some := range slices.Chunk(nodes, files/100) {
+			parts = append(parts, v.Dir("", some...))
+		}
+		v.Add(v.Parted("large", parts...))
+	}
+	tr := v.Serve(t)
+	found := tr.Search(t.Context(), tr.Root(), tree.Query{Text: "0007", Hits: nights, Entries: files + nights*files/50})
+	if len(found.Hits) != nights || found.Cut || found.Unread > 0 {
+		t.Errorf("%d hits, cut: %v, unread: %d", len(found.Hits), found.Cut, found.Unread)
 	}
 }
 
