@@ -17,12 +17,13 @@ func (v *Vault) Put(ctx context.Context, r io.Reader) (ID, Result, error) {
 	if r == nil {
 		return ID{}, Result{}, fmt.Errorf("%w: there is no reader", ErrInvalid)
 	}
+	p := &put{caller: ctx, source: r}
 	ctx, done, err := v.begin(ctx)
 	if err != nil {
 		return ID{}, Result{}, err
 	}
 	defer done()
-	stored, err := v.put(ctx, &put{source: r})
+	stored, err := v.put(ctx, p)
 	if err != nil {
 		return ID{}, Result{}, explain(ctx, err)
 	}

@@ -28,6 +28,7 @@ const (
 
 // put is one call of Put. Only that call changes it, and not while a commit has its offer.
 type put struct {
+	caller  context.Context // ends a moment before the context of the call
 	source  io.Reader
 	head    []byte // what was read of the source
 	whole   bool   // the source has ended
@@ -173,7 +174,10 @@ func (p *put) readAhead(ctx context.Context) (err error) {
 	}
 	p.whole = len(p.head) <= sharedObject
 	p.alone = !p.whole
-	return ctx.Err() // what has ended the context may have cut the source short
+	if p.caller.Err() != nil { // what has ended it may have cut the source short
+		return interruption(p.caller)
+	}
+	return ctx.Err()
 }
 
 // reader gives the whole object.
