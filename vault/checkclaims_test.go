@@ -16,8 +16,38 @@ import (
 	"holdfast/vault/status"
 )
 
+// The shards that a check has verified are also those whose chunks it decrypts.
+func TestCheckFetchesDataOnce(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	const size = 6_000_000
+	m := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
+	for seed := range uint64(2) {
+		if err := tryBackup(m, noise(seed+1, size/2)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := m.Synced()
+	defer s.Close()
+	for _, subset := range []string{"100%", "1/2", "2/2"} {
+		o := check.Options{Trees: true}
+		if err := o.SetSubset(subset); err != nil {
+			t.Fatal(err)
+		}
+		before := s.Received()
+		h, err := check.Run(t.Context(), s, o)
+		if err != nil || !h.Safe() {
+			t.Fatalf("%s: %+v, %v", subset, h, err)
+		}
+		if got := s.Received() - before; got < h.Read || got > h.Read+size/20 {
+			t.Errorf("%s: %d bytes have come for %d bytes of shards", subset, got, h.Read)
+		}
+	}
+}
+
 // A data segment goes out of reach after its shards were verified and before its chunks are
-// decrypted. The check does not call the vault safe.
+// decrypted, which are two steps unless everything is read. The check does not call the vault safe.
 func TestSegmentLostDuringCheck(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
@@ -45,7 +75,7 @@ func TestSegmentLostDuringCheck(t *testing.T) {
 		}
 		return nil
 	}
-	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1, Trees: true, Progress: func(done, total int) {
+	h, err := check.Run(t.Context(), s, check.Options{ReadData: 1 - 1e-12, Trees: true, Progress: func(done, total int) {
 		if done < total {
 			return
 		}

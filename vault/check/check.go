@@ -57,6 +57,7 @@ type Health struct {
 	amiss   int                 // of the closed ones, those that no revoked device has made
 	reading status.Reading
 	sights  map[string][]status.Seen // see share
+	proofs  *proofs                  // nil if no chunk is opened
 	walk    *steps.Step              // counts what checkTrees has listed and looked up
 
 	isIndexAway bool // a part of the index of the lane that is being walked is out of reach, and may come back
@@ -120,6 +121,9 @@ func Run(ctx context.Context, s *vault.Session, o Options) (Health, error) {
 	if h.reading.Full = o.ReadData >= 1; h.reading.Full {
 		h.reading.Audits = s.Holders.AskAudits(ctx)
 	}
+	if o.Trees && o.ReadData > 0 {
+		h.proofs = newProofs(r, list)
+	}
 	if err := checkShards(ctx, s, r, list, o, &h); err != nil {
 		return h, err
 	}
@@ -143,7 +147,7 @@ func checkContent(ctx context.Context, s *vault.Session, list *checklist, o Opti
 	x := index.Temporary(s.Replica.IndexConfig())
 	s.Content.Listed = &content.Listing{Index: x, Held: make(map[ident.CID]bool, list.count)}
 	defer func() {
-		s.Content.Listed = nil
+		s.Content.Listed, h.proofs = nil, nil
 		x.Close()
 	}()
 	for row := range list.rows {
@@ -157,7 +161,7 @@ func checkContent(ctx context.Context, s *vault.Session, list *checklist, o Opti
 	if err := checkTrees(ctx, s, h); err != nil || o.ReadData <= 0 {
 		return err
 	}
-	return checkClaims(ctx, s, o.ReadData, h)
+	return checkClaims(ctx, s, o, h)
 }
 
 // checkShards asks about all segments, and reads what was chosen.
@@ -189,7 +193,7 @@ func checkSegments(ctx context.Context, s *vault.Session, r *object.Reader, segs
 			return err
 		}
 		l.Others = s.Content.Others(seg.CID)
-		placed[i] = object.Placed{Segment: seg.CID, Location: l}
+		placed[i] = object.Placed{Segment: seg.CID, Location: l, Look: h.proofs.look(seg)}
 	}
 	results, err := r.CheckSegments(ctx, placed, o.ReadData, func(n int) {
 		if o.Progress != nil {

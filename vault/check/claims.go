@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 
@@ -17,21 +16,22 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/segments"
 )
 
-// checkClaims opens a part of all chunks that the lanes say they have stored, and
-// holds each against its keyed name.
-func checkClaims(ctx context.Context, s *vault.Session, part float64, h *Health) error {
+// checkClaims opens the chosen part of all chunks that the lanes say they have stored, and
+// holds each against its keyed name. It leaves out those that were proved with their shards.
+func checkClaims(ctx context.Context, s *vault.Session, o Options, h *Health) error {
 	for _, lane := range s.Replica.DeviceLanes() {
-		if err := checkLane(ctx, s, lane, part, h); err != nil {
+		if err := checkLane(ctx, s, lane, o, h); err != nil {
 			return fmt.Errorf("check claims of lane %s: %w", lane.Short(), err)
 		}
 	}
 	return nil
 }
 
-func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, part float64, h *Health) error {
+func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, o Options, h *Health) error {
 	cfg := s.Content.ReaderConfig(nil, s.Replica.Holder)
 	// A read that fails in this machine's index has checked nothing, and says nothing about the lane.
 	var failed atomic.Pointer[error]
@@ -62,9 +62,10 @@ func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, part
 	defer step.End()
 	for i, l := range links {
 		step.Set(int64(i))
-		segs, _ := s.Replica.History.Introduced.Get(l) // Held returns only entries that were read
-		meta := segs[len(segs)-1].CID
-		if l.IsBucketCommit() || s.Replica.Releases.Segments[meta] {
+		meta, ok := claimsIn(s, l)
+		proved := h.proofs.of(meta)
+		isProved := proved != nil && !slices.Contains(proved, false)
+		if !ok || isProved {
 			continue
 		}
 		x, err := r.Index(ctx, meta)
@@ -74,7 +75,11 @@ func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, part
 			for _, seg := range x.Segments {
 				listed[seg.Segment] = true
 			}
-			for segment, err := range checkIndex(pieces.Reading(ctx), s, r, lane, x, part) {
+			x.Chunks = slices.DeleteFunc(x.Chunks, func(c seal.IndexChunk) bool {
+				isProved := int(c.Segment) < len(proved) && proved[c.Segment]
+				return isProved || !o.choosesChunkOf(cmp.Or(x.Segments[c.Segment].Segment, meta))
+			})
+			for segment, err := range checkIndex(pieces.Reading(ctx), s, r, lane, x) {
 				h.noteUnread(cmp.Or(segment, meta), err)
 			}
 		}
@@ -86,6 +91,13 @@ func checkLane(ctx context.Context, s *vault.Session, lane ident.PublicKey, part
 		}
 	}
 	return nil
+}
+
+// claimsIn returns the metadata segment of an entry that segments.Held has returned, and whether its index is checked.
+func claimsIn(s *vault.Session, l history.Link) (meta ident.CID, ok bool) {
+	segs, _ := s.Replica.History.Introduced.Get(l)
+	meta = segs[len(segs)-1].CID
+	return meta, !l.IsBucketCommit() && !s.Replica.Releases.Segments[meta]
 }
 
 // noteUnread lists a segment as lost if a read has failed for lack of shards. Its holders may
@@ -102,13 +114,13 @@ func outOfReach(err error) bool {
 
 // checkIndex reads chunks of one commit, in the order in which they are stored. What is out of
 // reach accuses no lane: its error is returned by segment, with the zero CID for the metadata segment.
-func checkIndex(ctx context.Context, s *vault.Session, r *object.Reader, lane ident.PublicKey, x seal.Index, part float64) map[ident.CID]error {
+func checkIndex(ctx context.Context, s *vault.Session, r *object.Reader, lane ident.PublicKey, x seal.Index) map[ident.CID]error {
 	var rows []byte
 	var segments []ident.CID // of the rows
 	unread := map[ident.CID]error{}
 	for _, c := range x.Chunks {
-		if ctx.Err() != nil || rand.Float64() >= part {
-			continue
+		if ctx.Err() != nil {
+			break
 		}
 		segment := x.Segments[c.Segment].Segment
 		if s.Replica.Releases.Segments[segment] {

@@ -30,9 +30,9 @@ func TestCheckFailsWithItsIndex(t *testing.T) {
 	x := index.Temporary(s.Replica.IndexConfig())
 	s.Content.Listed = &content.Listing{Index: x}
 	must(t, checkTrees(t.Context(), s, &h))
-	must(t, checkClaims(t.Context(), s, 1, &h))
+	must(t, checkClaims(t.Context(), s, Options{ReadData: 1}, &h))
 	must(t, x.Close())
-	if err := checkClaims(t.Context(), s, 1, &h); err == nil {
+	if err := checkClaims(t.Context(), s, Options{ReadData: 1}, &h); err == nil {
 		t.Errorf("no error: %+v", h)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"unicode"
@@ -16,7 +17,7 @@ import (
 )
 
 // SetSubset chooses what a check reads: a percentage (5%), a size (2G), or one of several groups of
-// segments (2/7). A segment never changes its group, so 1/7 to 7/7 read every shard once.
+// segments (2/7). A segment never changes its group, so 1/7 to 7/7 read every shard and chunk once.
 func (o *Options) SetSubset(text string) (err error) {
 	if first, second, ok := strings.Cut(text, "/"); ok {
 		n, badN := strconv.ParseUint(first, 10, 16)
@@ -49,6 +50,14 @@ func (o *Options) fraction(total float64) float64 {
 
 func (o *Options) inGroup(segment ident.CID) bool {
 	return crc32.ChecksumIEEE([]byte(segment.Hex()))%o.groups == o.group
+}
+
+// choosesChunkOf reports whether to open a chunk of a segment: each one in the chosen group, or else by chance.
+func (o *Options) choosesChunkOf(segment ident.CID) bool {
+	if o.groups > 0 {
+		return o.inGroup(segment)
+	}
+	return rand.Float64() < o.ReadData
 }
 
 // checkSubset asks about some segments, and reads what was chosen.

@@ -59,6 +59,10 @@ const (
 type Placed struct {
 	Segment ident.CID
 	Location
+
+	// Look, unless nil, is given the segment if all of it was read and its data rows are sound. The segment is
+	// valid during the call. Several calls may run at once.
+	Look func(context.Context, Checked)
 }
 
 // CheckShards asks the holders of a segment whether they have their shards. With
@@ -67,7 +71,7 @@ type Placed struct {
 // together. What is wrong stands in the result; the error is only for what kept it
 // from asking.
 func (r *Reader) CheckShards(ctx context.Context, segment ident.CID, l Location, readData float64) (SegmentCheck, error) {
-	all, err := r.CheckSegments(ctx, []Placed{{segment, l}}, readData, func(int) {})
+	all, err := r.CheckSegments(ctx, []Placed{{Segment: segment, Location: l}}, readData, func(int) {})
 	if err != nil {
 		return SegmentCheck{}, err
 	}
@@ -93,7 +97,7 @@ func (r *Reader) CheckSegments(ctx context.Context, all []Placed, readData float
 		}
 		r.askHolders(ctx, targets, checks)
 		if readData > 0 && ctx.Err() == nil {
-			err = r.readAll(ctx, targets, checks, min(readData, 1), func(n int) { done(len(out) + n) })
+			err = r.readAll(ctx, some, targets, checks, min(readData, 1), func(n int) { done(len(out) + n) })
 		}
 		if err := cmp.Or(context.Cause(ctx), err); err != nil {
 			return nil, fmt.Errorf("check segment: %w", err)
@@ -105,14 +109,21 @@ func (r *Reader) CheckSegments(ctx context.Context, all []Placed, readData float
 }
 
 // readAll reads a part of each segment.
-func (r *Reader) readAll(ctx context.Context, targets []*target, checks []SegmentCheck, fraction float64, done func(int)) error {
+func (r *Reader) readAll(ctx context.Context, placed []Placed, targets []*target, checks []SegmentCheck, fraction float64, done func(int)) error {
+	wholes := newPool(fullBuffer, min(readAtOnce, r.cfg.CacheSegments))
+	defer wholes.release()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(readAtOnce)
 	var mu sync.Mutex
 	count := 0
 	for i, t := range targets {
 		g.Go(func() error {
-			err := r.compareRows(ctx, t, &checks[i], fraction)
+			var err error
+			if look := placed[i].Look; look != nil && fraction == 1 && t.size() <= wholeLimit {
+				err = r.compareAndLook(ctx, t, &checks[i], wholes, look)
+			} else {
+				err = r.compareRows(ctx, t, &checks[i], fraction, nil)
+			}
 			if fraction == 1 && checks[i].Good() < t.k() {
 				checks[i].Searched = r.searchWhole(ctx, t)
 			}
@@ -166,8 +177,26 @@ func (r *Reader) askHolders(ctx context.Context, targets []*target, checks []Seg
 	group.Wait()
 }
 
-// compareRows reads columns of all rows that are still good, at the same time.
-func (r *Reader) compareRows(ctx context.Context, t *target, c *SegmentCheck, fraction float64) error {
+// compareAndLook is compareRows for a whole segment, which it keeps in a buffer of the pool for Placed.Look.
+func (r *Reader) compareAndLook(ctx context.Context, t *target, c *SegmentCheck, wholes *pool, look func(context.Context, Checked)) error {
+	whole, ok := wholes.get(ctx.Done())
+	if !ok {
+		return context.Cause(ctx)
+	}
+	defer wholes.put(whole)
+	if err := cmp.Or(r.compareRows(ctx, t, c, 1, whole), ctx.Err()); err != nil {
+		return err
+	}
+	lacksData := slices.ContainsFunc(c.Shards[:t.k()], func(s ShardCheck) bool { return s.Err != nil })
+	if !lacksData && !c.IllCoded {
+		look(ctx, Checked{r, t, whole[:t.size()]})
+	}
+	return nil
+}
+
+// compareRows reads columns of all rows that are still good, at the same time. Those of the data rows go to their
+// places in whole, unless that is nil.
+func (r *Reader) compareRows(ctx context.Context, t *target, c *SegmentCheck, fraction float64, whole []byte) error {
 	coder, err := r.coders.get(t.Descriptor.Code())
 	if err != nil {
 		return err
@@ -178,8 +207,12 @@ func (r *Reader) compareRows(ctx context.Context, t *target, c *SegmentCheck, fr
 		stripe[i], again[i] = make([]byte, min(checkWidth, end-off)), make([]byte, min(checkWidth, end-off))
 	}
 	for ; off < end && ctx.Err() == nil; off += checkWidth {
-		r.readStripe(ctx, t, c, stripe, off, min(checkWidth, end-off))
-		same, err := belongTogether(coder, t, c, stripe, again, int(min(checkWidth, end-off)))
+		width := min(checkWidth, end-off)
+		if whole != nil {
+			copy(stripe, t.slots(whole, span{off, off + width}))
+		}
+		r.readStripe(ctx, t, c, stripe, off, width)
+		same, err := belongTogether(coder, t, c, stripe, again, int(width))
 		if err != nil {
 			return err
 		}

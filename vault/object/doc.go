@@ -36,6 +36,6 @@
 //   - Writing: writer, cutters, store, packer, small, tree, batch, commit.
 //   - Uploading: placer, place, deliver, flight, flow, refusals.
 //   - Reading: reader, plan, chunks, chunk, file, open, cache, ahead, kept.
-//   - Downloading: whole, stripes, ranges, gather, download, health, salvage, trailerless, check.
+//   - Downloading: whole, stripes, ranges, gather, download, health, salvage, trailerless, check, checked.
 //   - Shared: meta, location, pool, big_*, line, counters.
 package object

@@ -302,7 +302,7 @@ func TestHoldersAreAskedOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, Placed{segment, l})
+		all = append(all, Placed{Segment: segment, Location: l})
 	}
 	b.node(1).Break(Dead)
 	var count atomic.Int64

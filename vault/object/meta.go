@@ -98,6 +98,13 @@ func (r *Reader) Directory(ctx context.Context, segment ident.CID, size int64) (
 // readAt fills p with a segment's bytes from a place on.
 type readAt func(off int64, p []byte) error
 
+func inMemory(sealed []byte) readAt {
+	return func(off int64, p []byte) error {
+		copy(p, sealed[off:])
+		return nil
+	}
+}
+
 // withMeta calls f with a metadata segment's parts. A small one is fetched whole: whoever
 // reads its index part reads its tree objects next.
 func (r *Reader) withMeta(ctx context.Context, meta ident.CID, f func(readAt, Parts) error) error {
@@ -121,7 +128,7 @@ func (r *Reader) withMeta(ctx context.Context, meta ident.CID, f func(readAt, Pa
 	}
 	if err == nil {
 		defer release()
-		return orCause(ctx, withParts(t, func(off int64, p []byte) error { copy(p, e.sealed[off:]); return nil }, f))
+		return orCause(ctx, withParts(t, inMemory(e.sealed), f))
 	}
 	if tail := r.tails.take(ctx, meta); tail != nil {
 		return orCause(ctx, withParts(t, r.rangesBefore(ctx, t, tail), f))
