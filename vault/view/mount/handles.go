@@ -44,36 +44,50 @@ func errno(ctx context.Context, err error) syscall.Errno {
 	return syscall.EIO
 }
 
-type openFile struct {
-	file *tree.File
-	size int64
-}
-
-// Open implements fs.NodeOpener.
+// Open implements fs.NodeOpener. No file has a handle. ENOSYS tells a kernel that can do without to open and
+// release files by itself, which leaves one request for a small file.
 func (n *node) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	if flags&syscall.O_ACCMODE != syscall.O_RDONLY {
 		return nil, 0, syscall.EROFS
 	}
-	return &openFile{n.t.Open(n.entry), n.entry.Node.Size}, fuse.FOPEN_KEEP_CACHE, 0
+	if n.opensAlone.Load() {
+		return nil, 0, syscall.ENOSYS
+	}
+	return nil, fuse.FOPEN_KEEP_CACHE, 0
 }
 
-// Read implements fs.FileReader. It gives all or nothing: the kernel takes a short answer for the end
+// Flush implements fs.NodeFlusher. After ENOSYS, the kernel does not ask at each close.
+func (n *node) Flush(context.Context, fs.FileHandle) syscall.Errno {
+	if n.opensAlone.Load() {
+		return syscall.ENOSYS
+	}
+	return 0
+}
+
+// file returns the reader that all users of a node share.
+func (n *node) file() *tree.File {
+	n.opening.Do(func() { n.opened = n.t.Open(n.entry) })
+	return n.opened
+}
+
+// Read implements fs.NodeReader. It gives all or nothing: the kernel takes a short answer for the end
 // of the file, and fills the rest with zeros.
-func (f *openFile) Read(ctx context.Context, dest []byte, off int64) (fuse.ReadResult, syscall.Errno) {
+func (n *node) Read(ctx context.Context, _ fs.FileHandle, dest []byte, off int64) (fuse.ReadResult, syscall.Errno) {
 	ctx, done := request(ctx)
 	defer done()
-	dest = dest[:max(0, min(int64(len(dest)), f.size-off))]
-	if _, err := f.file.ReadAt(ctx, dest, off); err != nil {
+	dest = dest[:max(0, min(int64(len(dest)), n.entry.Node.Size-off))]
+	if _, err := n.file().ReadAt(ctx, dest, off); err != nil {
 		return nil, errno(ctx, err)
 	}
 	return fuse.ReadResultData(dest), 0
 }
 
-// Lseek implements fs.FileLseeker, so that copies keep their holes.
-func (f *openFile) Lseek(_ context.Context, off uint64, whence uint32) (uint64, syscall.Errno) {
-	begin, end := f.file.DataFrom(int64(off))
+// Lseek implements fs.NodeLseeker, so that copies keep their holes.
+func (n *node) Lseek(_ context.Context, _ fs.FileHandle, off uint64, whence uint32) (uint64, syscall.Errno) {
+	size := n.entry.Node.Size
+	begin, end := n.file().DataFrom(int64(off))
 	switch {
-	case off >= uint64(f.size), whence == unix.SEEK_DATA && begin == f.size:
+	case off >= uint64(size), whence == unix.SEEK_DATA && begin == size:
 		return 0, syscall.ENXIO
 	case whence == unix.SEEK_DATA:
 		return max(off, uint64(begin)), 0
@@ -89,6 +103,7 @@ type openDir struct {
 	n      *node
 	cursor *tree.Cursor
 	given  uint64
+	last   tree.Entry // that was given
 
 	midway bool          // the answer that the library is filling has an entry
 	owed   syscall.Errno // has cut the last answer short, and is the next one
@@ -129,8 +144,16 @@ func (d *openDir) next(ctx context.Context) (*fuse.DirEntry, syscall.Errno) {
 	if !ok {
 		return nil, errno(ctx, err)
 	}
-	d.given++
+	d.given, d.last = d.given+1, e
 	return &fuse.DirEntry{Name: e.Name, Mode: kind(e), Ino: d.n.number(e), Off: d.given}, 0
+}
+
+// Lookup implements fs.FileLookuper, so that a listing does not search for the entry that it has just given.
+func (d *openDir) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
+	if name != d.last.Name { // the library repeats an interrupted answer
+		return d.n.Lookup(ctx, name, out)
+	}
+	return d.n.child(ctx, d.last, out), 0
 }
 
 // Seekdir implements fs.FileSeekdirer.

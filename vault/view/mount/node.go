@@ -5,6 +5,8 @@ package mount
 import (
 	"context"
 	"hash/maphash"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -15,15 +17,23 @@ import (
 	"holdfast/vault/view/tree"
 )
 
+// volume is what the nodes of one mount have in common.
+type volume struct {
+	t          *tree.Tree
+	seed       maphash.Seed
+	shared     bool        // other users are admitted
+	opensAlone atomic.Bool // the kernel can open files without a request
+}
+
 // node is an entry that the kernel knows.
 type node struct {
 	fs.Inode
-	t     *tree.Tree
+	*volume
 	entry tree.Entry
-	seed  maphash.Seed
 	top   uint64 // the inode number of its snapshot's folder
 
-	shared bool // other users are admitted
+	opening sync.Once
+	opened  *tree.File
 }
 
 // The library finds methods by assertion, so a wrong signature would go unnoticed.
@@ -36,8 +46,13 @@ var _ interface {
 	fs.NodeGetxattrer
 	fs.NodeListxattrer
 	fs.NodeOpener
+	fs.NodeReader
+	fs.NodeLseeker
+	fs.NodeFlusher
 	fs.NodeOpendirHandler
 } = (*node)(nil)
+
+var _ fs.FileLookuper = (*openDir)(nil)
 
 // lifetime is how long the kernel may remember what a node has answered. Snapshots never change.
 func (n *node) lifetime() time.Duration {
@@ -72,14 +87,19 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs
 		return nil, errno(ctx, err)
 	}
 	e.Name = name // a snapshot has two names in ids, and a folder cannot have hard links
-	child, number := &node{t: n.t, entry: e, seed: n.seed, top: n.top, shared: n.shared}, n.number(e)
+	return n.child(ctx, e, out), 0
+}
+
+// child makes the node of one of a folder's entries, and describes it.
+func (n *node) child(ctx context.Context, e tree.Entry, out *fuse.EntryOut) *fs.Inode {
+	child, number := &node{volume: n.volume, entry: e, top: n.top}, n.number(e)
 	if n.entry.Snapshot == nil {
 		child.top = number
 	}
 	child.describe(&out.Attr)
 	out.SetEntryTimeout(n.lifetime())
 	out.SetAttrTimeout(child.lifetime())
-	return n.NewInode(ctx, child, fs.StableAttr{Mode: kind(e), Ino: number}), 0
+	return n.NewInode(ctx, child, fs.StableAttr{Mode: kind(e), Ino: number})
 }
 
 // Getattr implements fs.NodeGetattrer.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fs"
@@ -34,10 +35,12 @@ func Serve(ctx context.Context, t *tree.Tree, dir string, o Options) error {
 	if err != nil {
 		return err
 	}
-	server, err := fs.Mount(dir, &node{t: t, entry: t.Root(), seed: maphash.MakeSeed(), shared: o.AllowOther}, fuseOptions(o))
+	v := &volume{t: t, seed: maphash.MakeSeed(), shared: o.AllowOther}
+	server, err := fs.Mount(dir, &node{volume: v, entry: t.Root()}, fuseOptions(o))
 	if err != nil {
 		return fmt.Errorf("mount %s: %w: %w", dir, ErrUnavailable, err)
 	}
+	v.opensAlone.Store(runtime.GOOS == "linux" && server.KernelSettings().Flags&fuse.CAP_NO_OPEN_SUPPORT != 0)
 	ended := make(chan struct{})
 	go func() { server.Wait(); close(ended) }()
 	o.Ready()

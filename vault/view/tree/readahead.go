@@ -2,6 +2,7 @@ package tree
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"holdfast/snapshot"
@@ -19,30 +20,49 @@ const (
 	expectRows  = 1024
 )
 
+// mostRuns is how many programs may read one file at different places, and each be read ahead of.
+const mostRuns = 8
+
 type readahead struct {
-	mu                sync.Mutex
-	next, run         int64 // where the reader is, and how much it has read in a row
+	mu   sync.Mutex
+	runs []*run // the one that was used last comes last
+}
+
+// run is one reader's way through a file.
+type run struct {
+	next, length      int64 // where the reader is, and how much it has read in a row
 	fetched, expected int64 // the positions up to which chunks were asked for, and announced
+}
+
+// runAt returns the run that a read continues, or begins one. The lock is held.
+func (a *readahead) runAt(pos int64) *run {
+	found := &run{}
+	if i := slices.IndexFunc(a.runs, func(r *run) bool { return max(pos-r.next, r.next-pos) <= runSlack }); i >= 0 {
+		found = a.runs[i]
+		a.runs = slices.Delete(a.runs, i, i+1)
+	}
+	if len(a.runs) == mostRuns {
+		a.runs = slices.Delete(a.runs, 0, 1)
+	}
+	a.runs = append(a.runs, found)
+	return found
 }
 
 // readAhead notes a read of n bytes in row i.
 func (f *File) readAhead(r rows, i int, pos, n int64) {
-	a := &f.ahead
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if d := pos - a.next; d < -runSlack || d > runSlack {
-		a.run, a.fetched, a.expected = 0, 0, 0
-	}
-	if a.run >= expectAfter {
+	f.ahead.mu.Lock()
+	defer f.ahead.mu.Unlock()
+	a := f.ahead.runAt(pos)
+	if a.length >= expectAfter {
 		a.expected = max(a.expected, a.fetched)
-		f.expect(r.after(i, expectRows, min(8*a.run, expectBytes), &a.expected))
+		f.expect(r.after(i, expectRows, min(8*a.length, expectBytes), &a.expected))
 	}
-	if a.run >= fetchAfter {
-		for _, row := range r.after(i, fetchRows, min(a.run, fetchBytes), &a.fetched) {
+	if a.length >= fetchAfter {
+		for _, row := range r.after(i, fetchRows, min(a.length, fetchBytes), &a.fetched) {
 			f.t.chunks.prefetch(f.chunk(row, r.isPiece(i)))
 		}
 	}
-	a.next, a.run = pos+n, a.run+n
+	a.next, a.length = pos+n, a.length+n
 }
 
 // after returns the rows within a count and a number of bytes behind row i, except those before the

@@ -160,6 +160,31 @@ func TestOnlyRunsAreReadAhead(t *testing.T) {
 	})
 }
 
+// The programs that use a mount share one File.
+func TestTwoRunsInOneFileAreReadAhead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var v treetest.Vault
+		var chunks []string
+		for i := range 12 {
+			chunks = append(chunks, strings.Repeat(string(rune(i)), 1<<20))
+		}
+		v.Add(v.File("f", chunks...))
+		tr := v.Serve(t)
+		f, p := tr.Open(find(t, tr, "latest/f")), make([]byte, 128<<10)
+		for off := int64(0); off < 1<<20; off += int64(len(p)) {
+			for _, begin := range []int64{0, 6 << 20} {
+				if _, err := f.ReadAt(t.Context(), p, begin+off); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		synctest.Wait()
+		if n := v.Fetched.Load(); n != 4 {
+			t.Errorf("%d chunks fetched, and not two for each reader", n)
+		}
+	})
+}
+
 func TestRefreshKeepsFilesAndLeavesOldConnections(t *testing.T) {
 	var v treetest.Vault
 	v.Add(v.File("old", "old"))
