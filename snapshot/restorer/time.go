@@ -3,12 +3,14 @@ package restorer
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 
+	"holdfast/internal/fan"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filesys"
 )
@@ -73,14 +75,11 @@ func (r *restoring) settleTimes() error {
 		return err
 	}
 	files = slices.DeleteFunc(files, func(f restoredFile) bool { return f.failures != r.times.failures.Load() })
-	for len(files) > 0 {
-		n := 1
-		for n < len(files) && files[n].dir == files[0].dir {
-			n++
-		}
-		r.setTimes(files[:n])
-		files = files[n:]
+	byFolder := map[string][]restoredFile{}
+	for _, f := range files {
+		byFolder[f.dir] = append(byFolder[f.dir], f)
 	}
+	fan.Each(slices.Collect(maps.Values(byFolder)), filesys.MaxWorkers, r.setTimes)
 	return nil
 }
 
