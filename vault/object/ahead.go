@@ -102,6 +102,9 @@ func (r *Reader) Expect(id seal.ChunkID) {
 	if err != nil || len(places) == 0 || r.mayBeReadElsewhere(places) {
 		return
 	}
+	if r.cfg.Rest != nil { // so findMore asks again if these fail
+		r.lookedUp.keep(id, places)
+	}
 	segment := places[0].Segment
 	if announced := r.plan.expect(segment, int64(places[0].Row.Stored)); announced || r.hasFetched(segment) {
 		return

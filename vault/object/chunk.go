@@ -21,6 +21,9 @@ type wanted struct {
 
 // resolve looks up the places of a chunk.
 func (r *Reader) resolve(kind seal.Kind, id seal.ChunkID) (wanted, error) {
+	if places := r.lookedUp.take(kind, id); places != nil {
+		return wanted{kind: kind, id: id, places: places}, nil
+	}
 	places, err := r.cfg.Places(kind, id)
 	if err != nil {
 		return wanted{}, fmt.Errorf("read chunk %v: %w", id, err)
@@ -185,6 +188,9 @@ func (r *Reader) readByRange(ctx context.Context, t *target, p index.Place, dst 
 	if lo >= hi || hi-lo > 2*seal.MaxChunk {
 		return nil, errFalse
 	}
+	if r.isCheapRange(t, lo, hi-lo) {
+		return r.readCheapRange(ctx, t, p, span{lo, hi}, dst)
+	}
 	r.plan.pay(p.Segment, hi-lo)
 	body := extent{lo, make([]byte, hi-lo)}
 	if r.cfg.Guesses {
@@ -195,10 +201,16 @@ func (r *Reader) readByRange(ctx context.Context, t *target, p index.Place, dst 
 		})
 		return plain, err
 	}
+	return r.openRange(ctx, t, t, p, body, dst)
+}
+
+// openRange fills body from one target, and reads the chunk out of it. The ends of the section come from t.
+func (r *Reader) openRange(ctx context.Context, t, from *target, p index.Place, body extent, dst []byte) ([]byte, error) {
+	size := int64(p.Sealed)
 	fetched := make(chan error, 1)
 	fetching, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() { fetched <- r.readRange(fetching, t, body.off, body.p) }()
+	go func() { fetched <- r.readRange(fetching, from, body.off, body.p) }()
 	key, e, err := r.ends(ctx, t, sectionName{p.Segment, size})
 	if err != nil {
 		cancel()

@@ -35,7 +35,7 @@
 //
 //   - Writing: writer, cutters, store, packer, small, tree, batch, commit.
 //   - Uploading: placer, place, deliver, flight, flow, refusals.
-//   - Reading: reader, plan, chunks, chunk, file, open, cache, ahead, kept.
+//   - Reading: reader, plan, chunks, chunk, file, open, cache, ahead, lookedup, kept.
 //   - Downloading: whole, stripes, ranges, gather, download, health, salvage, trailerless, check, checked.
 //   - Shared: meta, location, pool, big_*, line, counters.
 package object

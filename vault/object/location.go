@@ -30,6 +30,8 @@ type target struct {
 	segment ident.CID
 	row     int64 // length of a row
 	ahead   bool  // it is fetched before it is needed
+
+	bareIfNear bool // ranges of data rows on this machine come without proofs
 }
 
 // early returns the target for a fetch ahead.

@@ -1,9 +1,12 @@
 package object
 
 import (
+	"context"
 	"slices"
+	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/index"
 )
 
 // This file holds the rule that a reader takes what its own machine has, since those bytes cross no line.
@@ -19,6 +22,30 @@ type nearLine interface {
 func (r *Reader) isNear(t *target, row int) bool {
 	line, knows := r.cfg.Line.(nearLine)
 	return knows && !t.node(row).IsZero() && line.IsNear(t.node(row))
+}
+
+// isCheapRange reports whether a range costs hardly more than its share of the whole segment. Such ranges are
+// no reason to fetch the rest, however many there are.
+func (r *Reader) isCheapRange(t *target, off, n int64) bool {
+	return n >= 2*rangeCost && !r.cfg.Guesses && r.isNear(t, int(off/t.row))
+}
+
+// rangeBuffers keeps memory for cheap ranges, which come too fast for the collector.
+var rangeBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// readCheapRange reads a chunk from some sealed bytes. The cipher authenticates those, so this machine's
+// nodes are asked for a proof only if that fails. The proof then shows whose fault it is.
+func (r *Reader) readCheapRange(ctx context.Context, t *target, p index.Place, sealed span, dst []byte) ([]byte, error) {
+	buf, n := rangeBuffers.Get().(*[]byte), int(sealed.to-sealed.from)
+	defer rangeBuffers.Put(buf)
+	*buf = slices.Grow((*buf)[:0], n)[:n]
+	body, bare := extent{sealed.from, *buf}, *t
+	bare.bareIfNear = true
+	plain, err := r.openRange(ctx, t, &bare, p, body, dst)
+	if isFalse(err) {
+		return r.openRange(ctx, t, t, p, body, dst)
+	}
+	return plain, err
 }
 
 // withNear puts spare rows of this machine in place of data rows of others, unless the line is fast. It returns

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/pace"
+	"holdfast/p2p/shardrpc"
 )
 
 // maxPiece bounds one range that is asked of a holder.
@@ -136,6 +137,9 @@ func (r *Reader) hedgedPiece(ctx context.Context, t *target, p piece) error {
 // fetchPiece fetches a range of a row from its holder, verified.
 func (r *Reader) fetchPiece(ctx context.Context, t *target, p piece) error {
 	node := t.node(p.row)
+	if t.bareIfNear && r.isNear(t, p.row) {
+		ctx = shardrpc.Unproven(ctx)
+	}
 	err := r.fetchColumns(ctx, t, p.row, p.off, p.dst)
 	var excused excuses
 	for excused.wasAway(ctx, r.lineTo(t, p.row), err) {

@@ -121,6 +121,7 @@ type Reader struct {
 	openings  openings
 	targets   targetCache
 	plan      plan
+	lookedUp  lookedUp
 	tails     tails
 	searches  searches
 	flow      flow         // of stripes, and of rows that are fetched ahead

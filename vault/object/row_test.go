@@ -94,3 +94,38 @@ func TestAHolderThatLiesOnlyWithoutProofsIsNamed(t *testing.T) {
 		t.Errorf("named as liars: %v", named)
 	}
 }
+
+// A long range from this machine comes without a proof. Wrong bytes cost one more range, and accuse no lane.
+func TestWrongBytesWithoutAProofAreReadAgain(t *testing.T) {
+	t.Parallel()
+	b, data := newBed(t, erasure.Code{K: 1, N: 2}, 0), noise(20<<20, 1)
+	w := b.writer()
+	c := b.store(w, data)
+	segment := b.finish(w).Segments[0]
+	key := store.Key{Vault: b.net.Vault, Segment: segment.CID}
+	row, err := b.reader().Whole(t.Context(), segment.CID)
+	wantErr(t, err, nil)
+	net, shelf := pipenet.New(), mem.New(32<<20)
+	wantErr(t, shelf.Put(t.Context(), key, segment.Descriptor, bytes.NewReader(row)), nil)
+	shard, err := shelf.Open(t.Context(), key)
+	wantErr(t, err, nil)
+	host := net.Host(segment.Nodes[0])
+	t.Cleanup(host.Close)
+	shardrpc.Serve(host, oneSession{bareSession{provingSession{shard: shard}, make([]byte, len(row))}}, shardrpc.Limits{})
+	client := shardrpc.NewClient(net.Host(shardrpctest.Key("device", 0).Public()), shardrpc.Limits{})
+	defer client.Close()
+	line := b.shop(true, fastLink, fastLink, fastLink)
+	line.links[1].Near = true
+	r := b.reader(func(c *ReaderConfig) {
+		c.Line = line
+		c.Holder = func(node ident.PublicKey) shardrpc.Holder {
+			return client.Holder(node, key.Vault, shardrpc.Credential{})
+		}
+	})
+	size := plainLen(c.Rows)
+	b.mustLoad(r, Content{Rows: c.Rows[:rowSize]}, data[:size])
+	fetched := int(r.cfg.Counters.Fetched.Load())
+	if fetched < 2*size || fetched > 2*size+4*rangeCost || len(b.lies) > 0 {
+		t.Errorf("%d bytes were fetched for %d; false places: %v", fetched, size, b.lies)
+	}
+}

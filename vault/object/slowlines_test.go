@@ -2,6 +2,7 @@ package object
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -138,5 +139,36 @@ func TestHolderThatHangsOnAFastLineCostsThePatience(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// A program that looks into a large file here and there is no reason to fetch whole segments from the own disk.
+func TestLongRangesFromThisMachineStayRanges(t *testing.T) {
+	for _, own := range []bool{false, true} {
+		bubble(t, func(t *testing.T) {
+			b := newBed(t, erasure.Code{K: 1, N: 2}, 0)
+			w := b.writer()
+			c := b.store(w, noise(24<<20, 1))
+			b.finish(w)
+			line, counters := b.shop(own, fastLink, fastLink, fastLink), &Counters{}
+			for _, link := range line.links {
+				link.Near = own
+			}
+			r := b.reader(func(c *ReaderConfig) { c.Line, c.Counters = line, counters })
+			defer r.Close()
+			wanted := int64(0)
+			for row := range slices.Chunk(c.Rows, rowSize) {
+				if plainLen(row) < 2*rangeCost || wanted > 11<<20 {
+					continue
+				}
+				if _, err := load(r, Content{Rows: row}); err != nil {
+					t.Fatal(err)
+				}
+				wanted += int64(plainLen(row))
+			}
+			if fetched := counters.Fetched.Load(); (fetched < 24<<20) != own {
+				t.Errorf("own %v: %d bytes were fetched for %d", own, fetched, wanted)
+			}
+		})
 	}
 }
