@@ -59,6 +59,11 @@ func (f *featureRound) whileMounted(dir string, rows func(mounts)) {
 		}
 		point := f.path("mount-" + t.name)
 		f.do(func() error { return os.MkdirAll(point, 0o700) })
+		var covered fs.FileInfo
+		f.do(func() (err error) {
+			covered, err = os.Stat(point)
+			return err
+		})
 		cmd := t.command(ctx, slices.Concat(args, []string{point})...)
 		f.do(cmd.Start)
 		if f.err != nil {
@@ -67,7 +72,7 @@ func (f *featureRound) whileMounted(dir string, rows func(mounts)) {
 		end := endOf(cmd)
 		ended = append(ended, end)
 		view := mounted{name: t.name, dir: filepath.Join(point, inside), servers: t.nodes.with(cmd.Process.Pid)}
-		if !awaitEntries(ctx, view.dir, end) {
+		if !awaitMount(ctx, point, covered, end) {
 			f.Progress(t.name + " cannot mount here: there are no rows of it")
 			return
 		}
@@ -95,11 +100,16 @@ func endOf(cmd *exec.Cmd) <-chan struct{} {
 	return end
 }
 
-// awaitEntries reports whether a folder has got an entry before its server has ended.
-func awaitEntries(ctx context.Context, dir string, end <-chan struct{}) bool {
+// awaitMount reports whether a mount has covered a folder before its server has ended. It lists nothing, since some
+// programs would then read the whole listing before the clock starts.
+func awaitMount(ctx context.Context, point string, covered fs.FileInfo, end <-chan struct{}) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	for !hasEntry(dir) {
+	for {
+		now, err := os.Stat(point)
+		if err == nil && !os.SameFile(now, covered) {
+			return true
+		}
 		select {
 		case <-end:
 			return false
@@ -109,17 +119,6 @@ func awaitEntries(ctx context.Context, dir string, end <-chan struct{}) bool {
 			return false
 		}
 	}
-	return true
-}
-
-func hasEntry(dir string) bool {
-	folder, err := os.Open(dir)
-	if err != nil {
-		return false
-	}
-	defer folder.Close()
-	names, _ := folder.Readdirnames(1) // an empty folder gives an error too
-	return len(names) > 0
 }
 
 // statAll reads the metadata of everything below dir, as find -ls does.
