@@ -3,7 +3,6 @@ package gateway
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -56,9 +55,6 @@ func (c *certificate) reload() error {
 		return err
 	}
 	pair, err := tls.X509KeyPair(cert, key)
-	if err == nil && pair.Leaf == nil { // GODEBUG can leave it out
-		pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0])
-	}
 	if err != nil {
 		return fmt.Errorf("%s and %s: %w", c.certFile, c.keyFile, err)
 	}

@@ -30,9 +30,6 @@ func (h rowHolder) Range(ctx context.Context, _ shardrpc.Ref, _ ident.CID, _, of
 	if h.row != nil {
 		return append(dst, h.row[off:off+n]...), nil
 	}
-	if h.delay == 0 {
-		return nil, shardrpc.ErrLied // timers that are due at once can crash the race detector: see .ci/race-overlay
-	}
 	select {
 	case <-ctx.Done():
 		return nil, ctx.Err()

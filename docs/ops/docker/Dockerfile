@@ -2,7 +2,7 @@
 #
 #   docker build -f docs/ops/docker/Dockerfile -t holdfast .
 
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/shipped"

@@ -24,7 +24,7 @@ func TestAnOlderGoIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if judgeToolchain(own, "go1.26.9") == nil {
-		t.Error("go.mod allows a Go with known vulnerabilities")
+	if judgeToolchain(own, "go1.27.0") == nil {
+		t.Error("go.mod allows a release with a Go that lacks its patches")
 	}
 }

@@ -110,10 +110,7 @@ func MkdirTemp(dir, pattern string) (string, error) {
 // until the name is free.
 func withNewName(dir, pattern string, create func(path string) error) (path string, err error) {
 	const tries = 10000
-	prefix, suffix := pattern, ""
-	if star := strings.LastIndexByte(pattern, '*'); star >= 0 {
-		prefix, suffix = pattern[:star], pattern[star+1:]
-	}
+	prefix, suffix, _ := strings.CutLast(pattern, "*")
 	prefix = strings.TrimSuffix(cmp.Or(dir, os.TempDir()), "/") + "/" + prefix
 	for range tries {
 		path = prefix + strconv.FormatUint(uint64(rand.Uint32()), 10) + suffix

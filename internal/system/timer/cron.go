@@ -74,10 +74,8 @@ func (t Timer) nameOfLine(line string) string {
 	if t.Former != nil && !strings.HasPrefix(line, "#") && t.Former(line) {
 		return t.Name
 	}
-	if i := strings.LastIndex(line, " # "); i >= 0 {
-		return line[i+len(" # "):]
-	}
-	return ""
+	_, comment, _ := strings.CutLast(line, " # ")
+	return comment
 }
 
 // readCrontab does not take a table that cannot be read for an empty one.
