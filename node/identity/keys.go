@@ -59,6 +59,13 @@ func GenerateKeyFile(path string, kind KeyKind, name string) (ident.PrivateKey, 
 	if err != nil {
 		return key, err
 	}
+	if err := writeKeyFile(path, kind, name, key); err != nil {
+		return ident.PrivateKey{}, err
+	}
+	return key, nil
+}
+
+func writeKeyFile(path string, kind KeyKind, name string, key ident.PrivateKey) error {
 	seed := key.Seed()
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "# the %s key of %s: keep it secret\n", kind, name)
@@ -70,12 +77,12 @@ func GenerateKeyFile(path string, kind KeyKind, name string) (ident.PrivateKey, 
 		write = atomicfile.WriteFile // it is a person's, whatever folder it is in
 	}
 	if err := atomicfile.MkdirOwned(filepath.Dir(path), 0o700); err != nil {
-		return ident.PrivateKey{}, fmt.Errorf("write key: %w", err)
+		return fmt.Errorf("write key: %w", err)
 	}
 	if err := write(path, b.Bytes(), 0o600); err != nil {
-		return ident.PrivateKey{}, fmt.Errorf("write key %s: %w", path, err)
+		return fmt.Errorf("write key %s: %w", path, err)
 	}
-	return key, nil
+	return nil
 }
 
 // ValidName keeps a name on its line.
@@ -90,13 +97,16 @@ func Printable(s string) bool {
 
 // ReadKeyFile reads a key of one kind and the name that stands beside it. A file
 // that others can read is refused, but for one on a disk that knows no modes.
+// A node's saved keys serve as the file of its operator's key.
 func ReadKeyFile(path string, kind KeyKind) (ident.PrivateKey, string, error) {
-	guard, mode, err := keyfile.Of(path)
-	if err != nil {
-		return ident.PrivateKey{}, "", fmt.Errorf("read key: %w", err)
+	if kind == OperatorKey && IsSavedFile(path) {
+		s, err := ReadSaved(path)
+		return s.Operator, s.Cert.Name, err
 	}
-	if guard == keyfile.Exposed {
-		return ident.PrivateKey{}, "", fmt.Errorf("read key %s: %w (mode %o; want 600)", path, ErrKeyMode, mode)
+	if err := checkGuard(path); errors.Is(err, ErrKeyMode) {
+		return ident.PrivateKey{}, "", fmt.Errorf("read key %s: %w", path, err)
+	} else if err != nil {
+		return ident.PrivateKey{}, "", fmt.Errorf("read key: %w", err)
 	}
 	text, err := nodeconfig.ReadFile(path, keyFileLimit)
 	if err != nil {
@@ -107,6 +117,14 @@ func ReadKeyFile(path string, kind KeyKind) (ident.PrivateKey, string, error) {
 		return ident.PrivateKey{}, "", fmt.Errorf("read key %s: %w", path, err)
 	}
 	return key, name, nil
+}
+
+func checkGuard(path string) error {
+	guard, mode, err := keyfile.Of(path)
+	if err == nil && guard == keyfile.Exposed {
+		return fmt.Errorf("%w (mode %o; want 600)", ErrKeyMode, mode)
+	}
+	return err
 }
 
 func parseKeyFile(text string, kind KeyKind) (key ident.PrivateKey, name string, err error) {

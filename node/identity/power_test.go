@@ -5,6 +5,7 @@ package identity
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"holdfast/internal/dev/powercut"
@@ -23,4 +24,24 @@ func TestANewVoteKeyForLostLedgersSurvivesAPowerCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	disk.WantFlushed(t, "the renewal")
+}
+
+func TestARebuiltNodeSurvivesAPowerCut(t *testing.T) {
+	saved, _ := savedNode(t)
+	disk := powercut.New(t)
+	mustRebuild(t, filepath.Join(disk.Dir, "node"), saved)
+	written, removed := disk.Unflushed()
+	written = slices.DeleteFunc(written, func(name string) bool { return name == "node/run/lock" }) // it means nothing after a restart
+	if len(written)+len(removed) > 0 {
+		t.Errorf("a power cut would lose %q, and bring back %q", written, removed)
+	}
+}
+
+func TestSavedKeysSurviveAPowerCut(t *testing.T) {
+	saved, _ := savedNode(t)
+	disk := powercut.New(t)
+	folder := filepath.Join(disk.Dir, "new")
+	need(t, os.Mkdir(folder, 0o700))
+	need(t, WriteSaved(filepath.Join(folder, "node.keys"), saved))
+	disk.WantFlushed(t, "saving the keys")
 }

@@ -97,6 +97,11 @@ func ReadConfig(dir string) (Config, error) {
 	if err != nil {
 		return Config{}, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
+	return Parse(text)
+}
+
+// Parse reads and validates the content of a node.toml.
+func Parse(text []byte) (Config, error) {
 	c, err := parseConfig(typed.Text(text))
 	if err != nil {
 		return Config{}, fmt.Errorf("%w: %w", ErrConfig, err)
