@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/node/identity"
 	"holdfast/vault/local"
 )
 
@@ -18,7 +19,7 @@ const (
 	mostWordBytes   = 24*9 + 1
 )
 
-// Matcher recognises the kit, the page and the words of one vault. It is an archiver.KitMatcher.
+// Matcher recognises the kit, the page and the words of one vault, and any node's saved keys. It is an archiver.KitMatcher.
 type Matcher struct {
 	vault ident.CID
 	owner ident.PublicKey
@@ -46,17 +47,26 @@ func (m *Matcher) Suspects(name string, size int64) bool {
 	if size < fewestWordBytes || size > fileLimit {
 		return false
 	}
-	isUsual := strings.HasSuffix(name, "kit.txt") || strings.HasSuffix(name, "kit.html")
+	isUsual := strings.HasSuffix(name, "kit.txt") || strings.HasSuffix(name, "kit.html") || strings.HasSuffix(name, ".keys")
 	return isUsual || m.names[name] || m.sizes[size]
 }
 
 // Matches reports whether a file is the vault's kit. Under the name of a noted file, any text that opens the vault is one.
 // Under another name only an exact copy is, since a person's notes that quote the words have to be backed up.
+//
+// SPEC: A file with any node's saved keys is left out too, under any name.
 func (m *Matcher) Matches(name string, file io.ReaderAt, size int64) bool {
-	if size < fewestWordBytes || size > fileLimit {
+	if size < fewestWordBytes || size > identity.SavedLimit {
 		return false
 	}
-	if !m.names[name] && !m.sizes[size] && !beginsLikeKit(file, size) {
+	start := startOf(file, size)
+	if identity.BeginsAsSaved(start) {
+		return true
+	}
+	if size > fileLimit {
+		return false
+	}
+	if !m.names[name] && !m.sizes[size] && !beginsLikeKit(start, size) {
 		return false
 	}
 	content, err := io.ReadAll(io.NewSectionReader(file, 0, size))
@@ -64,7 +74,7 @@ func (m *Matcher) Matches(name string, file io.ReaderAt, size int64) bool {
 		return false
 	}
 	isNoted := m.names[name] || m.sums[sumOf(content)]
-	if !isNoted && !beginsLikeKit(bytes.NewReader(content), size) {
+	if !isNoted && !beginsLikeKit(start, size) {
 		return false
 	}
 	kit, err := local.ReadKit(bytes.NewReader(content))
@@ -85,11 +95,14 @@ const (
 	pageEnd   = "</html>"
 )
 
-// beginsLikeKit costs one small read, and spares nearly every file the parser.
-func beginsLikeKit(file io.ReaderAt, size int64) bool {
+// startOf costs one small read, and spares nearly every file the parser.
+func startOf(file io.ReaderAt, size int64) []byte {
 	buffer := make([]byte, min(size, 512)) // to read past the end would take a second, watched call
 	n, _ := file.ReadAt(buffer, 0)         // the backup meets an error too
-	start := buffer[:n]
+	return buffer[:n]
+}
+
+func beginsLikeKit(start []byte, size int64) bool {
 	switch {
 	case size <= mostWordBytes:
 		return bytes.Count(start, []byte(" ")) == 23

@@ -7,7 +7,7 @@ import (
 )
 
 // ErrInStream says that a stream is the kit, and that no snapshot was made of it.
-var ErrInStream = errors.New("the stream is this vault's recovery kit, which no backup stores; no snapshot was made")
+var ErrInStream = errors.New("the stream is this vault's recovery kit or a node's saved keys, which no backup stores; no snapshot was made")
 
 // Guard returns a reader that ends with ErrInStream in place of io.EOF if the stream has been the kit.
 func (m *Matcher) Guard(name string, stream io.Reader) io.Reader {
