@@ -18,6 +18,7 @@ const (
 	WritePages     VaultStep = iota + 1 // of the kit; they need no node
 	SyncLedger                          // the later steps go by it
 	WarnOfNewer                         // the store may hold a newer vault than the kit's
+	RebuildNode                         // of the lost machine, from its saved keys; its question comes first
 	InheritFromKit                      // what the words give a machine in its network
 	WarnOfTimes                         // flags for waiting times come too late
 	SettleOld                           // name or revoke the machines that this one may replace
@@ -34,6 +35,9 @@ func (p *Plan) Opened(v *vault.Session) []VaultStep {
 	steps := []VaultStep{WritePages, SyncLedger}
 	if p.Start == StartKit {
 		steps = append(steps, WarnOfNewer)
+	}
+	if p.Start != StartNew {
+		steps = append(steps, RebuildNode)
 	}
 	if p.Phrase != "" {
 		steps = append(steps, InheritFromKit)

@@ -24,18 +24,23 @@ func (s Site) packedPass() string { return filepath.Join(s.Dir, identity.KeysNam
 // PackPass puts the home's pass among the node's keys, if it is that of the node's operator. The home keeps it too.
 // A sealed folder stays as it is.
 func (s Site) PackPass() error {
+	exported, err := s.operatorsPass()
+	if err != nil || exported == nil || identity.IsSealed(s.Dir) {
+		return err
+	}
+	return atomicfile.WriteOwned(s.packedPass(), exported, 0o600)
+}
+
+// operatorsPass exports the home's pass. It returns nil unless that is the pass of the node's operator.
+func (s Site) operatorsPass() ([]byte, error) {
 	k, none := s.open()
 	cert, _, unread := identity.ReadCertificate(s.Dir)
 	areRead := none == nil && unread == nil
 	isOfNode := areRead && k.withNode && k.Self == cert.Operator
-	if !isOfNode || identity.IsSealed(s.Dir) {
-		return nil
+	if !isOfNode {
+		return nil, nil
 	}
-	exported, err := k.Export()
-	if err != nil {
-		return err
-	}
-	return atomicfile.WriteOwned(s.packedPass(), exported, 0o600)
+	return k.Export()
 }
 
 // UnpackPass gives the home the pass that has come with the node, and returns the network's name; empty if none has come.

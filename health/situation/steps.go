@@ -150,9 +150,8 @@ func Revive(s status.Step) remedy.Remedy {
 		return mountVolume(s.Partial)
 	}
 	return remedy.Remedy{
-		Kind: KindOf(status.StepBringBack), Names: s.Names, Command: remedy.NewVolume("").Command,
-		Text: bringBack(s) + "; if its disks are lost, its operator restores its saved keys and runs " + remedy.Here +
-			"; if it then finds no other node, its operator runs holdfast network mend LINE, with a line of holdfast node address from another node",
+		Kind: KindOf(status.StepBringBack), Names: s.Names, Command: remedy.Command{"node", "resume", "--saved-keys", "FILE"},
+		Text: bringBack(s) + "; if its disks are lost, its operator rebuilds it from its saved keys with " + remedy.Here,
 	}
 }
 

@@ -28,10 +28,11 @@ import (
 // It is not parallel: with production timers, a move that times out on a starved machine waits ten minutes.
 func TestFiveShops(t *testing.T) {
 	effort.Slow(t)
-	setUp, replace, recovery := shopsParts(t)
+	setUp, saveKeys, replace, recovery, comeback := shopsParts(t)
 	h := newHighStreet(t)
 
 	h.typeAll(setUp)
+	h.typeAll(saveKeys)
 	h.awaitHolders("bakery", "books", "cafe", "florist", "grocer")
 	late := h.invite("latecomer", "--expires", "1s") // it lasts to the next full minute
 
@@ -61,6 +62,28 @@ func TestFiveShops(t *testing.T) {
 		same, err := testnet.Compare(t.Context(), want, got[0])
 		if err != nil || same.Files != treeFiles {
 			t.Errorf("%s has %d of %d files back: %v", name, same.Files, treeFiles, err)
+		}
+	}
+	h.comeBack(lost["bakery"], comeback)
+}
+
+// comeBack gives the bakery's new machine the files and the stick of its lost one.
+func (h *highStreet) comeBack(lost *till, page []prompt) {
+	const keysOnPage = "node.keys"
+	m := h.tills[lost.name]
+	must(h.t, os.Rename(filepath.Join(lost.dir, keysOnPage), filepath.Join(m.dir, keysOnPage)))
+	must(h.t, os.Rename(filepath.Dir(lost.files()), filepath.Dir(m.files())))
+	for _, p := range page {
+		shops := []string{p.shop}
+		if p.shop == everyOwner {
+			shops = h.owners
+		}
+		for _, shop := range shops {
+			a := h.tills[shop].runUntil(func(a answer) bool { return a.code == 0 }, h.fill(shop, p)...)
+			isRebuilt := !p.is("setup") || strings.Contains(a.text(), "No vault has to replace it. It runs as service")
+			if a.code != 0 || !isRebuilt {
+				h.t.Fatalf("%v\n%s", a, h.logs())
+			}
 		}
 	}
 }

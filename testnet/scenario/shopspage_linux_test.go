@@ -11,8 +11,8 @@ const shopsPage = "five-shops.md"
 // everyOwner stands on the page for all shops that have a vault.
 const everyOwner = "each"
 
-// shopsParts returns the page's three parts, which hold all of its commands.
-func shopsParts(t *testing.T) (setUp, replace, recovery []prompt) {
+// shopsParts returns the page's parts, which hold all of its commands.
+func shopsParts(t *testing.T) (setUp, saveKeys, replace, recovery, comeback []prompt) {
 	t.Helper()
 	parts := map[string][]prompt{}
 	for _, p := range readPage(t, shopsPage).prompts {
@@ -22,14 +22,15 @@ func shopsParts(t *testing.T) (setUp, replace, recovery []prompt) {
 		parts[p.heading] = append(parts[p.heading], p)
 	}
 	setUp, replace, recovery = parts["Set up"], parts["A sixth shop replaces one that leaves"], parts["The founder's machine is destroyed"]
-	if len(parts) != 3 || len(setUp) == 0 || len(replace) == 0 || len(recovery) == 0 {
+	saveKeys, comeback = parts["Save each node's keys"], parts["The bakery comes back"]
+	if len(parts) != 5 || min(len(setUp), len(saveKeys), len(replace), len(recovery), len(comeback)) == 0 {
 		t.Fatalf("%s has other parts than the scenario types: %v", shopsPage, parts)
 	}
-	return setUp, replace, recovery
+	return setUp, saveKeys, replace, recovery, comeback
 }
 
 func TestFiveShopsNeedFifteenCommands(t *testing.T) {
-	setUp, _, _ := shopsParts(t)
+	setUp, _, _, _, _ := shopsParts(t)
 	vaults := map[string]bool{}
 	for _, p := range setUp {
 		if p.shop == everyOwner {

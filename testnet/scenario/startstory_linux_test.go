@@ -75,6 +75,7 @@ func (w *town) operatorsJoin() {
 	books, line := w.invite("bakery", "books")
 	w.aside(books, 0, "network join --offer 500MB "+line)
 	w.enterUntil(books, "network status", "all 2 operators can be reached")
+	w.enter(books, "node save-keys")
 	w.startNode(w.joinQuickly("bakery", "florist"), w.post.Route())
 	w.startNode(w.joinQuickly("books", "cafe"), notify.Config{})
 	w.startNode(w.joinQuickly("florist", "grocer"), w.post.Route())

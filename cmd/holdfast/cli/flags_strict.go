@@ -32,7 +32,7 @@ var neverEmpty = []string{
 	"object-size", "ignore-file", "add-exclude", "remove-exclude", "without-dump",
 	"offsite", "offsite-key-file", "from-offsite", "key-file", "as-of", "call-at", "resume", "accept-smaller", "put-back", "use-snapshot",
 	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest", "leave", "skip", "buckets-at", "notice", "prefixes",
-	"call", "drop-after", "seed", "branch", "other-branch", "volume", "remote-program", "down-to",
+	"call", "drop-after", "seed", "branch", "other-branch", "volume", "remote-program", "down-to", "saved-keys",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

@@ -110,8 +110,8 @@ func wayByRescue(s *vault.Session, kept int, silent bool) Way {
 	w.Text = "A rescue makes this vault writable again. It waits " + exactSpan(ch.RescueWait()) + prose.Mark(len(ch.Guardians) > 0, " after the guardians' approval") + "."
 	if silent {
 		w.Steps = []step{
-			{Text: "It needs the saved node keys. Each of those operators restores the node's folder, without volume/, and runs:"},
-			{Command: "holdfast node resume --dir DIR --new-volume --operator FILE"},
+			{Text: "It needs the saved node keys. Each of those operators runs:"},
+			{Command: "holdfast node resume --dir DIR --saved-keys FILE"},
 			{Command: "holdfast node run --dir DIR"},
 		}
 	}

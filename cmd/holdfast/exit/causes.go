@@ -220,6 +220,8 @@ func Causes() []cause {
 		{node.ErrSilent, "the node may be suspended or overloaded: check its process and its log"},
 		{identity.ErrName, "choose another name"},
 		{identity.ErrKeyFile, "name a key file of the right kind"},
+		{identity.ErrNotSaved, "name the file that holdfast node save-keys has written"},
+		{identity.ErrSavedDamaged, "use another copy of the file; if the node still exists, save its keys again"},
 		{identity.ErrKeyMode, "chmod 600 the file"},
 		{nodeconfig.ErrConfig, "correct node.toml"},
 

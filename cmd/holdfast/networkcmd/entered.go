@@ -6,6 +6,7 @@ import (
 
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
 	"holdfast/node/peers"
 	"holdfast/node/wayin"
@@ -63,8 +64,8 @@ func printEntered(a *cli.App, kind string, e site.Entered, o *offerFlags) {
 			a.Warn("%s", advice)
 		}
 	}
-	if e.OperatorKey != "" {
-		a.Say("the node runs without the operator key: move that file to a safe place, away from this machine")
+	if (site.Site{Dir: o.dir}).KeysState() != site.KeysCurrent {
+		a.Say("save the node's keys on a USB stick, so that it can be rebuilt if this machine is lost: %s", thisnode.HintSaveKeys)
 	}
 }
 

@@ -113,7 +113,7 @@ func printInvitation(a *cli.App, s site.Site, t participants.Terms, inv site.Inv
 	}
 	for _, p := range inv.SameName {
 		a.Warn("%s takes part already%s; if its keys are lost, let the new one claim its vaults, and then run: holdfast network remove %s",
-			p.Name, prose.Mark(p.Operator, "; another server of it joins with --operator FILE"), p.Fingerprint())
+			p.Name, prose.Mark(p.Operator, "; another server of it joins with --operator FILE, and a lost node comes back without an invitation by holdfast node resume --saved-keys FILE"), p.Fingerprint())
 	}
 	a.Say("send this line to %s alone; it works once, until %s, while this node runs", t.Name, typed.FormatTime(inv.Expires))
 	a.Say("they run: holdfast network join CODE%s", prose.Mark(!t.Merchant, " --offer 500GB"))

@@ -3,12 +3,14 @@ package networkcmd
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/node/participants"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/invitation"
@@ -88,8 +90,17 @@ func runJoin(ctx context.Context, a *cli.App, s site.Site, inv invitation.Networ
 	if err := errors.Join(err, o.finishMail(a, e)); err != nil {
 		return err
 	}
+	if replacesOperator(e) {
+		a.Say("the network has an earlier %s, which the operators remove if its node is lost for good. %s", e.Self.Name, thisnode.CostOfJoining)
+	}
 	if !sayUnclaimed(a, e.List, e.Self.Key) {
 		a.Say("next: %sholdfast network status; to back up this machine: holdfast setup PATH", startFirst(e))
 	}
 	return nil
+}
+
+// replacesOperator reports whether a new operator has the name of one that is still in the network.
+func replacesOperator(e site.Entered) bool {
+	isEarlier := func(p network.Participant) bool { return p.Key != e.Self.Key && p.Votes() }
+	return e.Self.Operator && slices.ContainsFunc(e.List.Named(e.Self.Name), isEarlier)
 }

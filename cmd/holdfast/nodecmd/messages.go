@@ -3,6 +3,7 @@ package nodecmd
 import (
 	"time"
 
+	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/ledger"
 	"holdfast/node"
@@ -27,6 +28,7 @@ func (initMessage) MessageType() string { return "node_init" }
 // statusMessage is printed by node status.
 type statusMessage struct {
 	node.Status
+	SavedKeys site.KeysState `json:"saved_keys,omitempty"` // missing, outdated or current
 }
 
 func (statusMessage) MessageType() string { return "node_status" }
@@ -110,7 +112,7 @@ type pauseMessage struct {
 
 func (pauseMessage) MessageType() string { return "node_pause" }
 
-// resumeMessage is printed by node resume without --new-volume.
+// resumeMessage is printed by node resume when it ends a pause.
 type resumeMessage struct {
 	Dir  string `json:"dir"`
 	Live bool   `json:"live"` // the running node has applied the change
@@ -118,7 +120,7 @@ type resumeMessage struct {
 
 func (resumeMessage) MessageType() string { return "node_resume" }
 
-// newVolumeMessage is printed by node resume --new-volume.
+// newVolumeMessage is printed by node resume with --new-volume or --saved-keys.
 type newVolumeMessage struct {
 	Dir    string `json:"dir"`
 	Node   string `json:"node"`

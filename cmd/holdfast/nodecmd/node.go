@@ -14,7 +14,7 @@ func NodeCommand(a *cli.App) *cobra.Command {
 	}
 	c.AddCommand(nodeInit(a), nodeRun(a), nodeStatus(a), nodeUsage(a), nodeScrub(a), nodeResume(a), nodeVolume(a),
 		nodeRequest(a), nodeCertificate(a), nodeAllow(a), nodePause(a), nodeDoctor(a), nodeAddress(a), nodeHostName(a),
-		nodeMail(a), nodeService(a), nodeRestart(a), nodeCanStop(a), nodeDrain(a), nodeMove(a), nodeLeave(a))
+		nodeMail(a), nodeService(a), nodeRestart(a), nodeCanStop(a), nodeDrain(a), nodeMove(a), nodeLeave(a), nodeSaveKeys(a))
 	c.AddCommand(newExportCommand(a), newEvictCommand(a, func(dir string) bool {
 		_, isStore := storeInPlaceOf(dir)
 		return isStore

@@ -118,12 +118,10 @@ func (m *moveFlags) fitAddresses(a *cli.App, c *nodeconfig.Config) (err error) {
 	}
 	if m.setsAnnounce {
 		c.Announce = m.announce
-	} else if len(c.Announce) > 0 {
-		a.Warn("the node still announces %s; forward that to this machine, or give the new address: holdfast node address IP", strings.Join(c.Announce, ", "))
+	} else {
+		thisnode.WarnOfOldAnnounce(a, *c)
 	}
-	if c.HostName != "" {
-		a.Warn("the node's host name %s must now lead to this machine", c.HostName)
-	}
+	thisnode.WarnOfOldHostName(a, *c)
 	if err := c.Validate(); err != nil {
 		return exit.UsageError(err)
 	}

@@ -38,7 +38,7 @@ func nodeRequest(a *cli.App) *cobra.Command {
 			}
 			if newVolume {
 				warnNewVote(a)
-				warnOfOldMachine(a, n.dir)
+				thisnode.WarnOfOldMachine(a, n.dir)
 			}
 			return requestCertificate(a, n.dir, out)
 		},

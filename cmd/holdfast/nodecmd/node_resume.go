@@ -1,35 +1,33 @@
 package nodecmd
 
 import (
-	"path/filepath"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
-	"holdfast/internal/remedy"
 	"holdfast/node/identity"
-	"holdfast/node/nodeconfig"
-	"holdfast/node/relocate"
 	"holdfast/p2p"
-	"holdfast/store/disk"
 )
 
 func nodeResume(a *cli.App) *cobra.Command {
-	var dir, operator string
+	var dir, operator, savedKeys string
 	var newVolume bool
 	c := &cobra.Command{
-		Use: "resume [--new-volume --operator FILE]", Short: "end a pause, or give a node a new, empty volume in place of a lost one", Args: cli.Exactly(0),
-		Long: "Without --new-volume, ends the pause announced by holdfast node pause.\n\n" +
+		Use: "resume [--new-volume --operator FILE | --saved-keys FILE]", Short: "end a pause, replace a lost volume, or rebuild a lost node", Args: cli.Exactly(0),
+		Long: "Without flags, ends the pause announced by holdfast node pause.\n\n" +
 			"The node detects a remounted volume by itself. --new-volume replaces a permanently lost volume\n" +
 			"with an empty one and creates a new vote key, because a node that has lost its ledger must not\n" +
-			"vote with the old key again. Stop the node first.",
-		Example: "  holdfast node resume\n  holdfast node resume --new-volume --operator operator.key",
+			"vote with the old key again. Stop the node first.\n\n" +
+			"On a new machine, --saved-keys rebuilds a lost node from the file of holdfast node save-keys. The node\n" +
+			"likewise gets a new vote key. Never start the old machine's node again.",
+		Example: "  holdfast node resume\n  holdfast node resume --new-volume --operator operator.key\n  holdfast node resume --saved-keys /media/stick/bakery.keys",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := thisnode.NeedDir(dir); err != nil {
 				return err
+			}
+			if savedKeys != "" {
+				return rebuildNode(c.Context(), a, dir, savedKeys)
 			}
 			if !newVolume && operator == "" {
 				return backFromPause(c.Context(), a, dir)
@@ -46,7 +44,7 @@ func nodeResume(a *cli.App) *cobra.Command {
 				return err
 			}
 			warnNewVote(a)
-			warnOfOldMachine(a, dir)
+			thisnode.WarnOfOldMachine(a, dir)
 			if a.JSON {
 				a.Emit(newVolumeMessage{Dir: dir, Node: cert.Node.String(), Serial: cert.Serial})
 				return nil
@@ -61,29 +59,12 @@ func nodeResume(a *cli.App) *cobra.Command {
 	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&newVolume, "new-volume", false, "replace a permanently lost volume with an empty one")
 	c.Flags().StringVar(&operator, "operator", "", "the operator's key file")
+	c.Flags().StringVar(&savedKeys, thisnode.SavedKeysFlag, "", "rebuild a lost node from this `file` of holdfast node save-keys")
+	c.MarkFlagsMutuallyExclusive(thisnode.SavedKeysFlag, "new-volume")
+	c.MarkFlagsMutuallyExclusive(thisnode.SavedKeysFlag, "operator")
 	return c
 }
 
 func warnNewVote(a *cli.App) {
-	a.Warn("the node has a new vote key, and votes in a vault again only once its owner has run holdfast vault change --renew --phrase-file KIT; ask each owner to do that")
-}
-
-// warnOfOldMachine names what a saved node.toml says of a machine that may be dead.
-func warnOfOldMachine(a *cli.App, dir string) {
-	c, err := nodeconfig.ReadConfig(dir)
-	if err != nil {
-		return
-	}
-	for _, v := range c.AllVolumes() {
-		if v.Name == nodeconfig.MainVolume {
-			continue
-		}
-		if _, away := disk.ReadMarker(v.Path); away != nil {
-			a.Warn("volume %s is not at %s, and repair waits for it; mount its disk, or, if that is lost too, run: %s",
-				v.Name, v.Path, remedy.RemoveVolume("", v.Name))
-		}
-	}
-	if len(c.Listen) > 0 && len(relocate.FitListen(c.Listen)) == 0 {
-		a.Warn("this machine cannot listen on %s; put its own address into `listen` in %s", strings.Join(c.Listen, ", "), filepath.Join(dir, nodeconfig.ConfigName))
-	}
+	a.Warn("the node has a new vote key, and votes in a vault again only once its owner has run %s; ask each owner to do that", thisnode.HintRenew)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
@@ -27,11 +28,15 @@ func nodeStatus(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			keys := site.Site{Dir: dir}.KeysState()
 			if a.JSON {
-				a.Emit(statusMessage{s})
+				a.Emit(statusMessage{s, keys})
 				return nil
 			}
 			PrintNode(a, s)
+			if note := keysNote(keys); note != "" {
+				a.Printf("note: %s; save them on a USB stick: %s\n", note, a.Hints.Complete(thisnode.HintSaveKeys))
+			}
 			return nil
 		},
 	}

@@ -104,7 +104,8 @@ func (f recoverFlags) setupSteps(ctx context.Context, s *vault.Session) []nextSt
 func (f recoverFlags) stoppedSteps(st move.Stoppage, which []string) (steps []nextStepMessage) {
 	text := "The vault can be read, but " + st.String() + ". If the nodes of " + prose.Some(st.Silent) + " are only off, have them started. "
 	if st.MustJoin {
-		steps = append(steps, nextStepMessage{stepJoin, text + "A new vault needs a place in the network, so ask an operator for an invitation, and run:", move.Joining().Command.String()})
+		steps = append(steps, nextStepMessage{stepJoin, text + "A new vault needs a place in the network. If you have your node's saved keys, skip this step: setup asks for them. " +
+			"Otherwise ask an operator for an invitation, and run:", move.Joining().Command.String()})
 		text = ""
 	}
 	how := []string{"--move"}

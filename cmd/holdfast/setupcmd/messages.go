@@ -91,7 +91,7 @@ type guardianJSON struct {
 
 // stepMessage is printed by setup at the end of each step; for job, schedule and backup once for each job.
 type stepMessage struct {
-	Step    string     `json:"step"`  // store, vault, kit, guardians, old_machine, resume, notify, job, dump, schedule, backup or drill
+	Step    string     `json:"step"`  // store, vault, kit, guardians, node, old_machine, resume, notify, job, dump, schedule, backup or drill
 	State   state      `json:"state"` // done, present (nothing was to do), skipped or failed
 	Message string     `json:"message"`
 	Todo    []todoJSON `json:"todo,omitempty"` // of the step kit: what should not wait for the first backup
@@ -113,7 +113,7 @@ type endMessage struct {
 func (endMessage) MessageType() string { return "setup" }
 
 type todoJSON struct {
-	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, revoke, old_node, not_resumed, sudden_loss, no_job, review, new_key, dump, notify, test_notify, run_job, run_drill, start_scheduler, repair_at_login, or fix_ and a step
+	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, revoke, old_node, start_node, renew, not_resumed, sudden_loss, no_job, review, new_key, dump, notify, test_notify, run_job, run_drill, start_scheduler, repair_at_login, or fix_ and a step
 	Message string   `json:"message"`
 	Items   []string `json:"items"` // files, or a command
 }

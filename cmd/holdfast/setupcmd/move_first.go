@@ -158,6 +158,15 @@ func (s *installer) typed(paths []string) remedy.Command {
 // wantsMove shows whether the vault needs a move, and asks where the owner has to decide.
 func (s *installer) wantsMove(ctx context.Context, m *mover, found *move.Move, paths []string) (bool, error) {
 	need, st := found.NeedOfSetup(ctx, s.session.mayMove, s.session.Options())
+	if need == move.MustJoinFirst {
+		rebuilt, err := s.session.nodeBeforeMove(ctx, found)
+		if err != nil {
+			return false, err
+		}
+		if rebuilt {
+			need, st = found.NeedOfSetup(ctx, s.session.mayMove, s.session.Options())
+		}
+	}
 	switch need {
 	case move.NotInQuestion:
 		return false, nil

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
@@ -126,6 +127,8 @@ func (s *session) tellOldNode(v *vault.Session) {
 		s.todo("old_node", "All operators of your vault answer. If the old machine ran a node that has not moved, tell them that it is gone.")
 	default:
 		s.todo("old_node", "If the old machine also ran a node that has not moved, that node is gone too, and every vault on it has a smaller margin. "+
+			"Its saved keys bring it back, and no vault has to replace it:", "holdfast node resume --saved-keys FILE")
+		s.todo("old_node", "Without saved keys, you must join anew. "+thisnode.CostOfJoining+" "+
 			"Ask an operator for a new invitation, and have the operators remove the old machine. "+
 			"Then join, and replace the node in your vault:", "holdfast network join CODE --offer SIZE", replace)
 	}

@@ -1,6 +1,7 @@
 package setupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/cmd/holdfast/jobcmd"
+	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/cmd/holdfast/vaultcmd"
@@ -26,7 +28,7 @@ const defaultSchedule = "daily 03:30"
 
 // flags are the flags of setup that are no part of its setup.Request.
 type flags struct {
-	language                   string
+	language, savedKeys        string
 	bootstrap, revoke          []string
 	leave, skip                []string
 	pastFlags                  vaultcmd.LongPastFlags
@@ -59,7 +61,7 @@ func Command(a *cli.App) *cobra.Command {
 		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot", GroupID: cli.GroupMerchant,
 		Args: func(c *cobra.Command, paths []string) error {
 			h, homeless := cli.Home()
-			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller", moveFlag}, c.Flags().Changed)
+			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller", moveFlag, thisnode.SavedKeysFlag}, c.Flags().Changed)
 			if continuesJobs || homeless == nil && resume.Any(h) { // the jobs name the paths
 				return nil
 			}
@@ -76,7 +78,8 @@ func Command(a *cli.App) *cobra.Command {
 			"that move, and saves today's files before the history.\n\n" +
 			"After a recovery it needs no PATH. It shows the lost machine's jobs, alarm routes, off-site copies and\n" +
 			"access keys, and asks about each. --yes accepts none of them: it writes a file that you review,\n" +
-			"and then pass with --resume.\n\n" +
+			"and then pass with --resume. If the lost machine ran a node, setup first asks for its saved keys, and\n" +
+			"rebuilds it.\n\n" +
 			"Exit code 8 means that the backup is saved, but another step has failed.",
 		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
@@ -115,6 +118,7 @@ func (f *flags) define(c *cobra.Command, r *setup.Request) {
 	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+" or --"+moveFlag+": ")
 	fl.StringVar(&r.Phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
+	fl.StringVar(&f.savedKeys, thisnode.SavedKeysFlag, "", "rebuild the lost machine's node from this `file` of holdfast node save-keys")
 	defineResume(fl, r)
 	fl.Lookup("as-of").Usage = "offer the lost machine's settings of this `time`, such as 3d; with --" + fromOffsiteFlag + ", leave out all later uploads"
 	fl.BoolVar(&r.NoDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")
@@ -179,7 +183,7 @@ func (s *session) lock(ctx context.Context) (unlock func(), err error) {
 
 func (s *installer) run(ctx context.Context, paths []string) error {
 	s.plan.Recalls = true
-	if err := s.lost.readResumeFlags(); err != nil {
+	if err := cmp.Or(s.lost.readResumeFlags(), s.session.checkSavedKeys()); err != nil {
 		return err
 	}
 	if done, err := s.startFromCopy(ctx, paths); done || err != nil {
@@ -193,6 +197,10 @@ func (s *installer) run(ctx context.Context, paths []string) error {
 	}
 	if err := s.session.findVault(ctx); err != nil {
 		return err
+	}
+	if s.plan.Start == setup.StartNew && s.session.savedKeys != "" {
+		return exit.WithHint(errors.New("--saved-keys needs a vault that exists"), exit.Usage,
+			"add --phrase-file KIT; or rebuild only the node: holdfast node resume --saved-keys FILE")
 	}
 	if s.plan.Start == setup.StartNew && !s.plan.StartOver && len(paths) == 0 {
 		return needsPaths(s.session.cmd, paths)

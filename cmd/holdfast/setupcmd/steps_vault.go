@@ -76,6 +76,8 @@ func (s *session) takeInVault(ctx context.Context, v *vault.Session, step setup.
 		_, err = v.Replica.Sync(ctx)
 	case setup.WarnOfNewer:
 		thisstore.WarnOfNewerVault(s.App, s.plan.ID)
+	case setup.RebuildNode:
+		err = s.nodeStep(ctx, v)
 	case setup.InheritFromKit:
 		vaultcmd.Inherit(ctx, s.App, s.plan.Home, s.plan.Charter.Network, s.plan.Words.Entropy.OwnerKey())
 	case setup.WarnOfTimes:

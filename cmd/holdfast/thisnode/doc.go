@@ -1,2 +1,2 @@
-// Package thisnode finds this machine's node, starts it as a service, and prints its diagnosis.
+// Package thisnode finds this machine's node, rebuilds it, starts it as a service, and prints its diagnosis.
 package thisnode

@@ -105,7 +105,7 @@ func (n *network) revive(_ hint, r remedy.Remedy) *act {
 	case s == nil || s.node != nil:
 	case len(r.Names) > 0 && r.Names[0] != s.operator:
 		n.fail(advice, "%s is down, and the hint names %s", s.name, r.Names[0])
-	case s.saved != "" && strings.Contains(r.String(), remedy.NewVolume("").Command.String()):
+	case s.saved != "" && strings.Contains(r.String(), "holdfast node resume --saved-keys FILE"):
 		return &act{do: func() { n.reviveServer(s) }}
 	}
 	return nil

@@ -4,9 +4,7 @@ package years
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -252,14 +250,13 @@ func (n *network) handOver(r remedy.Remedy) {
 
 // reviveServer gives a dead server's saved keys to a new machine, which takes over its address.
 func (n *network) reviveServer(s *server) {
-	dead, resume := s.machine, remedy.NewVolume("").Command
+	dead := s.machine
 	s.machine = n.fresh(s.name)
 	n.hosts[s.machine] = n.hosts[dead]
-	n.copies(`mkdir -p "$2" && cp -a "$1" "$2/home"`, s.saved, s.machine)
-	n.do(s.machine, resume[:slices.Index(resume, "FILE")].With(filepath.Join(s.machine, "home", "operator.key"))...)
+	check(os.MkdirAll(filepath.Join(s.machine, "home"), 0o700))
+	n.do(s.machine, "node", "resume", "--saved-keys", s.saved)
 	n.installService(s)
 	s.forgot = true
-	n.saveKeys(s)
 }
 
 func (n *network) installService(s *server) {
@@ -296,12 +293,5 @@ func (n *network) leave(s *server) {
 		s.gone, n.acted = true, true
 	default:
 		n.plans(2*late, s.name+" leaves", func() { n.leave(s) })
-	}
-}
-
-// shell runs a script with arguments.
-func (n *network) shell(script string, args ...string) {
-	if out, err := exec.CommandContext(n.ctx, "sh", append([]string{"-ec", script, "sh"}, args...)...).CombinedOutput(); err != nil {
-		panic(fmt.Errorf("%s: %w: %s", script, err, out))
 	}
 }

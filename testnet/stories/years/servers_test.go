@@ -25,7 +25,7 @@ type server struct {
 	name, operator string
 	machine        string
 	key            string // the node's
-	saved          string // the folder with the saved keys; empty if there is none
+	saved          string // the file with the saved keys; empty if there is none
 
 	node *node.Node // nil unless it runs
 	stop func()
@@ -136,7 +136,7 @@ func (n *network) addServer(name, operatorName string) *server {
 		args = []string{"network", "join", n.invitation(operatorName)}
 	}
 	if name != operatorName {
-		args = append(args, "--operator", filepath.Join(n.server(operatorName).saved, "operator.key"))
+		args = append(args, "--operator", n.server(operatorName).saved)
 	}
 	n.do(s.machine, append(args, "--offer", "1GB", "--listen", n.hosts[s.machine], "--router", "off", "--no-service")...)
 	c := must(nodeconfig.ReadConfig(s.dir()))
@@ -150,19 +150,18 @@ func (n *network) addServer(name, operatorName string) *server {
 	return s
 }
 
-// saveKeys copies what the page for servers says: the operator's key, and the node's folder without its volume.
+// saveKeys writes the file for a stick. It is no part of a replacement's effort.
 func (n *network) saveKeys(s *server) {
 	if !n.savesKeys {
 		return
 	}
-	saved := n.fresh("keys")
-	n.shell(`mkdir "$2" && tar -C "$1/home" -c --exclude volume --exclude run node | tar -C "$2" -x`, s.machine, saved)
-	for _, from := range []string{filepath.Join(s.machine, "home"), n.server(s.operator).saved} {
-		if key, err := os.ReadFile(filepath.Join(from, "operator.key")); err == nil {
-			check(os.WriteFile(filepath.Join(saved, "operator.key"), key, 0o600))
-		}
+	saved, typed := n.fresh("keys"), n.typed
+	args := []string{"node", "save-keys", saved}
+	if earlier := n.server(s.operator).saved; earlier != "" {
+		args = append(args, "--operator", earlier)
 	}
-	s.saved = saved
+	n.do(s.machine, args...)
+	s.saved, n.typed = saved, typed
 }
 
 // startNode returns when the node knows the others that run.

@@ -12,12 +12,11 @@ import (
 // tally counts what people have typed. A look at a status is free.
 type tally struct {
 	commands []string // of holdfast, without their flags
-	copies   int      // of files, with other programs
 	kit      int
 }
 
 func (t tally) String() string {
-	return fmt.Sprintf("%d commands, %d copies, %d uses of the kit %q", len(t.commands), t.copies, t.kit, t.commands)
+	return fmt.Sprintf("%d commands, %d uses of the kit %q", len(t.commands), t.kit, t.commands)
 }
 
 // counting adds the commands of a function to a tally.
@@ -42,12 +41,6 @@ func (n *network) tallyOf(a *act) *tally {
 		return &n.current.upkeep
 	}
 	return &n.current.effort
-}
-
-// copies is a person's copy of files.
-func (n *network) copies(script string, args ...string) {
-	n.tally.copies++
-	n.shell(script, args...)
 }
 
 // checkEffort holds a move, and a dead server whose keys were saved, to four commands and one use of the kit.
