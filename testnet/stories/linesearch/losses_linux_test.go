@@ -58,6 +58,7 @@ type person struct {
 	name    string
 	machine *shop // nil while the shop has none
 	folder  string
+	stick   string // the file with the node's saved keys; empty if there is none
 
 	oldKit, newKit string // the printed copies; the new one is empty until a command has shown it
 	needsOldKit    bool   // by what the commands have said

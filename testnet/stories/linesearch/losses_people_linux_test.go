@@ -50,8 +50,8 @@ func (p *person) resume() {
 	p.Logf("%s backs up again after %v, and has moved after %v", p.name, p.resumed.Sub(began), time.Since(began))
 }
 
-// comeBack recovers on a new machine, and takes the steps with which that ends.
-func (p *person) comeBack() {
+// recoverFiles gets the last files back on a new machine, and returns the screen.
+func (p *person) recoverFiles() string {
 	p.machine = p.Add(shopLine())
 	recovered := p.must(p.count("recover", "--phrase-file", p.oldKit, "--target", p.machine.Path("restored")))
 	if left := leftInTarget.FindStringSubmatch(recovered.Out); left != nil { // recover moves nothing to a place such as /dev/shm
@@ -60,8 +60,14 @@ func (p *person) comeBack() {
 	if p.contentsOf(p.folder) != p.saved[len(p.saved)-1] {
 		p.Fatalf("%s has not got its last files back", p.name)
 	}
+	return recovered.Out
+}
+
+// comeBack recovers on a new machine, and takes the steps with which that ends.
+func (p *person) comeBack() {
+	screen := p.recoverFiles()
 	p.write("orders", p.orders)
-	for _, step := range stepLine.FindAllStringSubmatch(recovered.Out, -1) {
+	for _, step := range stepLine.FindAllStringSubmatch(screen, -1) {
 		if args := strings.Fields(step[1]); slices.Contains(args, "CODE") {
 			p.join(args)
 		} else {
@@ -187,6 +193,7 @@ func (p *person) answers(asked *int) streettest.Answerer {
 	known := map[string]string{
 		"back at that path?": "yes", "gone for good": "yes", "Type match": "match", "Create it and move?": "yes",
 		"Resume job": "yes", "Leave these behind": leave, "mail address": "", "all the same?": "yes",
+		"saved keys": p.stick, "lost or replaced?": "yes",
 	}
 	return func(question string) string {
 		*asked++
