@@ -126,9 +126,11 @@ const (
 	deleteObjects remedy.Kind = "delete_objects"
 )
 
+const askForMore = "ask the operators for more space"
+
 // makeRoom chooses the remedies for a full vault.
 func (c condition) makeRoom() remedy.Plan {
-	ask := remedy.Remedy{Kind: askForSpace, Text: "ask the operators for more space"}
+	ask := askForMore
 	remove := remedy.Remedy{Kind: deleteObjects, Destroys: true, Text: "or delete objects"}
 	canFreeSpace := c.Writable && c.Needs == 0 // the space of objects returns only through deletions and compaction
 	switch {
@@ -137,17 +139,16 @@ func (c condition) makeRoom() remedy.Plan {
 	case c.OwnStore:
 		return c.store.MakeRoom()
 	case c.Needs > 0:
-		ask.Text = c.Shortage()
+		ask = c.Shortage()
 	case !c.Writable:
-		ask.Text += "; even deletions need some"
-		return remedy.Plan{ask}
+		return remedy.Plan{situation.LargerOffer(askForSpace, ask+", since even deletions need some")}
 	case c.expires:
 		remove.Text += ", whose space returns after the retention"
 	default:
 		remove.Text += ", and then request their space back with {command}"
 		remove.Command = remedy.Command{"bucket", "forget", "--phrase-file", "KIT"}
 	}
-	return remedy.Plan{ask, remove}
+	return remedy.Plan{situation.LargerOffer(askForSpace, ask), remove}
 }
 
 func (c condition) uncommitted() concern.Concern {

@@ -109,7 +109,7 @@ func nextFor(store situation.Store, err error) string {
 	case isFull(err) && store.Alone:
 		return store.MakeRoom().String() + retried
 	case isFull(err):
-		return "ask the operators for more space" + retried
+		return situation.LargerOffer(askForSpace, askForMore).String() + retried
 	case errors.Is(err, table.ErrLost), kind == errkind.Lost:
 		return afterLoss(store, "run holdfast check, and delete or upload again the objects that are lost") + retried
 	case kind == errkind.NoRight:

@@ -22,7 +22,7 @@ func evictionText(names []string, first holders.End) string {
 
 func evictionNext(first holders.End, ch ledger.Charter) string {
 	cancel := fmt.Sprintf("holdfast node evict %s --cancel", ch.ID())
-	if !first.Over {
+	if !first.Over && !first.NoQuorum {
 		return "any new backup or commit cancels the notice; if none can be made, ask the operator to run: " + cancel
 	}
 	if first.NoQuorum {

@@ -40,21 +40,15 @@ func NextForRoom(c status.Capacity) remedy.Plan {
 		renew := remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}
 		return remedy.Plan{{Kind: RaiseQuota, Text: "ask the owner for a larger quota", Command: renew}}
 	}
-	more := " for a larger quota, another server or another disk"
-	if c.Kept {
-		more = " for another server or another disk"
-	}
-	return withPartialDrains(c, remedy.Plan{{
-		Kind: AddServer, Names: c.LimitedBy, Command: remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"},
-		Text: "ask " + prose.Some(c.LimitedBy) + more,
-	}})
+	ask := "ask " + prose.Some(c.LimitedBy) + " for " + prose.Mark(!c.Kept, "a larger quota or ") + "more space"
+	return withPartialDrains(c, remedy.Plan{situation.MoreSpace(AddServer, ask, "SIZE", c.LimitedBy...)})
 }
 
 // NextForRoom adds the ways past the kept room to the plan of the function with this name.
 func (f Facts) NextForRoom() remedy.Plan {
 	plan := NextForRoom(f.Status.Capacity)
 	if f.Status.Capacity.Kept {
-		plan = append(plan, situation.BesideKeptRoom(f.Vault.String())...)
+		plan = append(plan, situation.BesideKeptRoom(f.Vault.String(), !f.LacksQuorum())...)
 	}
 	return plan
 }

@@ -220,7 +220,7 @@ func ofSpace(v volume.Status, all []volume.Status) []Alert {
 	}
 	one := Alert{
 		Severity: Warning, Category: "space", about: v.Name, Text: fmt.Sprintf("volume %s has only %s of %s free", v.Name, webpage.Size(v.Free), webpage.Size(v.Capacity)),
-		Hint: "raise the capacity or add a volume; a full node still keeps and serves its data",
+		Hint: moreSpace(v) + "; a full node still keeps and serves its data",
 	}
 	switch {
 	case oversized(v.DiskFree, v.Capacity-v.Used):

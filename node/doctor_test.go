@@ -65,7 +65,7 @@ func TestAnAddedVolumeEndsTheAdviceToAddOne(t *testing.T) {
 		main, extra int64
 		severity    Severity
 		advice      string
-	}{{gib, gib, Warning, "add a volume"}, {gib, 0, Warning, "holdfast node volume drain main"}, {0, gib, Info, "other volumes"}} {
+	}{{gib, gib, Warning, "holdfast node volume resize main --size 2147MB"}, {gib, 0, Warning, "holdfast node volume drain main"}, {0, gib, Info, "other volumes"}} {
 		s := Status{Volumes: []volume.Status{sized("main", c.main), sized("extra", c.extra)}}
 		alerts, found := ofDisk(s), examineSpace(s)
 		if len(alerts) == 0 || alerts[0].Severity != c.severity || !strings.Contains(alerts[0].Hint, c.advice) {

@@ -16,12 +16,12 @@ func roomText(c status.Capacity) phrase {
 	return say("room_at_operators", "room", webpage.Size(c.Bytes), "names", c.LimitedBy)
 }
 
-func lowRoomRow(c status.Capacity) concern {
+func lowRoomRow(c status.Capacity, canDelete bool) concern {
 	row := concern{Tone: watch, Text: say("room_low", "left", roomText(c)), Next: say("room_ask_operators", "names", c.LimitedBy)}
 	if c.Quota {
 		row.Next = say("room_ask_owner")
 	}
-	if c.Kept {
+	if c.Kept && canDelete {
 		row.Next = say("room_kept", "names", c.LimitedBy)
 	}
 	return row

@@ -92,7 +92,7 @@ const (
 // spaceRowsOf words the warning for a disk or for the vault's room; nil for any other concern.
 func spaceRowsOf(f overview.Facts, c overview.Concern) []concern {
 	if c.Kind == health.RoomLow {
-		return []concern{lowRoomRow(f.Room)}
+		return []concern{lowRoomRow(f.Room, !f.LacksQuorum)}
 	}
 	at := slices.IndexFunc(f.Space, func(d space.Disk) bool { return d.Paths[0] == c.Key })
 	if at < 0 || c.Kind != health.DiskLow && c.Kind != health.DiskFilling {

@@ -42,13 +42,32 @@ func LargerDisks(s seating.Store) (plan remedy.Plan) {
 	return plan
 }
 
-// BesideKeptRoom returns the alternatives to a further disk for a vault that has reached the room which nodes keep for others.
-func BesideKeptRoom(vault string) remedy.Plan {
-	return remedy.Plan{
-		{Kind: AllowVault, Text: "or ask the operators to let this vault use the kept room", Command: remedy.Command{"node", "allow", vault}},
-		{
-			Kind: Delete, Text: "or delete snapshots with {command}, and then run holdfast compact", Destroys: true,
-			Command: remedy.Command{"forget", "SNAP", "--apply"},
-		},
+// LargerOffer returns the cheapest cure for a full node, and the only one that gives buckets room. Ask begins its words.
+func LargerOffer(kind remedy.Kind, ask string, operators ...string) remedy.Remedy {
+	return remedy.Remedy{
+		Kind: kind, Names: operators, Command: remedy.Command{"node", "volume", "resize", "main", "--size", "TOTAL"},
+		Text: ask + "; on a disk that has room, a larger offer is enough: " + remedy.Here,
 	}
+}
+
+// MoreSpace is LargerOffer, and then a further disk of some size.
+//
+// SPEC: Advice about a full node names the cheapest cure first.
+func MoreSpace(kind remedy.Kind, ask, size string, operators ...string) remedy.Remedy {
+	r := LargerOffer(kind, ask, operators...)
+	r.Text += "; otherwise it takes another disk: " + remedy.Command{"node", "volume", "add", "DIR", "--size", size}.String()
+	return r
+}
+
+// BesideKeptRoom returns the alternatives to more space for a vault that has reached the room which nodes keep for others.
+// Without a quorum nothing can be deleted.
+func BesideKeptRoom(vault string, hasQuorum bool) remedy.Plan {
+	plan := only(AllowVault, "or ask the operators to let this vault use the kept room", remedy.Command{"node", "allow", vault})
+	if !hasQuorum {
+		return plan
+	}
+	return append(plan, remedy.Remedy{
+		Kind: Delete, Text: "or delete snapshots with {command}, and then run holdfast compact", Destroys: true,
+		Command: remedy.Command{"forget", "SNAP", "--apply"},
+	})
 }

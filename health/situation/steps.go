@@ -86,7 +86,8 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepOtherCopy:
 		return ifElsewhere + "; if none does, holdfast check --read-data names what is lost", remedy.Command{"offsite", "run"}
 	case status.StepMakeRoom:
-		return "repair has no room, so ask " + names + " for more space", nil
+		more := MoreSpace("", "repair has no room, so ask "+names+" for more space", "SIZE")
+		return more.Text, more.Command
 	case status.StepMove:
 		return "too few operators have their votes to rescue this vault, so move to a new one", remedy.Command{"vault", "move"}
 	case status.StepBackupAgain:
@@ -96,7 +97,8 @@ func wordsOf(s status.Step) (text string, _ remedy.Command) {
 	case status.StepCertify:
 		return "have " + names + " renew their nodes' certificates", remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"}
 	case status.StepMoreSpace:
-		return "ask the operators for more space; {command} shows whether this device's quota is used up", remedy.Command{"vault", "device", "list"}
+		more := MoreSpace("", "ask the operators for more space", "SIZE")
+		return more.Text + "; holdfast vault device list shows whether this device's quota is used up", more.Command
 	case status.StepFinishChange:
 		return "finish the interrupted change of the vault, or {command}", ChangeVault("--renew")
 	case status.StepRenewVotes:

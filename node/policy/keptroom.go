@@ -123,7 +123,7 @@ type beyondShare struct {
 }
 
 func (b beyondShare) Error() string {
-	const text = "%q uses %s of this node, and beyond an equal share of %s no one gets its last tenth; freeing space there needs holdfast 1.5"
+	const text = "%q uses %s of this node, and beyond an equal share of %s no one gets its last tenth"
 	return fmt.Sprintf(text, b.name, prose.FormatSize(b.used), prose.FormatSize(b.share))
 }
 
@@ -134,6 +134,9 @@ type LargestUser struct {
 	Label string
 	Bytes int64
 	Left  int64 // what it may add before the kept room; math.MaxInt64 if no room is kept from it
+
+	Vault   ident.CID // its largest one on this node
+	Removed bool      // from the network
 }
 
 // LargestUser returns the zero value on a node that keeps no room, or holds no participant's data.
@@ -157,12 +160,18 @@ func (o *Policy) LargestUser(ctx context.Context, p *volume.Stores) (largest Lar
 	if s.used[payer.Key] == 0 {
 		return largest
 	}
-	largest = LargestUser{Label: payer.Label, Bytes: s.used[payer.Key], Left: math.MaxInt64}
-	for vault := range p.Book.VaultUsage() {
+	largest = LargestUser{Label: payer.Label, Bytes: s.used[payer.Key], Left: math.MaxInt64, Removed: payer.State == network.Removed}
+	usage := p.Book.VaultUsage()
+	for vault, used := range usage {
 		claimant, _ := l.OfOwner(o.closed.ownerOf(p, vault))
-		if claimant.Key == payer.Key && o.decides(vault) {
+		if claimant.Key != payer.Key {
+			continue
+		}
+		if o.decides(vault) {
 			largest.Left = s.left(payer, NewData, 0)
-			break
+		}
+		if used.Bytes > usage[largest.Vault].Bytes {
+			largest.Vault = vault
 		}
 	}
 	return largest

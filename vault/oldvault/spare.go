@@ -135,6 +135,6 @@ const Evict remedy.Kind = "evict_old_vault"
 func Eviction(old ident.CID) remedy.Remedy {
 	return remedy.Remedy{
 		Kind: Evict, Destroys: true, Command: remedy.Command{"node", "evict", old.String()},
-		Text: "wait until the new vault passes status --exit-code, and ask each operator of the old vault to run this; holdfast 1.5 takes several IDs",
+		Text: "wait until the new vault passes status --exit-code, and ask each operator of the old vault to run this",
 	}
 }

@@ -33,17 +33,15 @@ func explainNoRoom(ctx context.Context, a *cli.App, s *vault.Session, later comp
 
 func waysToRoom(s *vault.Session, later compact.Later) (why string, _ remedy.Plan) {
 	const unless = "unless a recent deletion is about to free space, "
-	disk := remedy.Remedy{Kind: exit.AskForSpace, Command: remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"}}
 	switch {
 	case later.Quota:
 		return "this device's quota leaves too little room", remedy.Plan{health.NextForRoom(status.Capacity{Quota: true})[0].After(unless)}
 	case later.FitsKept:
-		disk.Text = "or ask them for another disk"
 		return "the nodes keep their last room for others", remedy.Plan{{
 			Kind: situation.AllowVault, Command: remedy.Command{"node", "allow", s.Replica.Vault().String()},
 			Text: unless + "ask the operators to let this vault use that room",
-		}, disk}
+		}, situation.MoreSpace(exit.AskForSpace, "or ask them for more space", "SIZE")}
 	}
-	disk.Text = unless + "ask the operators for a larger quota or another disk"
-	return "the nodes have too little room for this vault", remedy.Plan{disk}
+	more := situation.MoreSpace(exit.AskForSpace, unless+"ask the operators for a larger quota or more space", "SIZE")
+	return "the nodes have too little room for this vault", remedy.Plan{more}
 }

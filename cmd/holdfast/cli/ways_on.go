@@ -212,7 +212,7 @@ func (e StuckError) Unwrap() error { return e.error }
 // withWaysOn adds the ways on to a failure that a vault's lack of a quorum explains, or the kept room.
 func (a *App) withWaysOn(s *vault.Session, err error) error {
 	if err != nil && exit.PlanOf(err).Has(situation.AllowVault) {
-		return exit.WithRemedy(err, exit.Full, exit.ForKeptRoom(s.Replica.Vault().String())...)
+		return exit.WithRemedy(err, exit.Full, exit.ForKeptRoom(s.Replica.Vault().String(), s.Replica.Voters().Accept())...)
 	}
 	rescueWaits := errors.Is(err, charters.ErrWaits) && s.Replica.Voters().MayLose() < 0
 	if !rescueWaits && !errors.Is(err, poll.ErrNoQuorum) && !errors.Is(err, poll.ErrTooFewNodes) && !errors.Is(err, replica.ErrVotesLost) {

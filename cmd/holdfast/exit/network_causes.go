@@ -49,7 +49,7 @@ func networkCauses() []cause {
 		{network.ErrRemoved, "stored data can be restored; to store again, " + hintJoin},
 		{shardrpc.ErrUnclaimed, hintJoinAndClaim},
 		{shardrpc.ErrRemoved, hintJoinAndClaim},
-		{shardrpc.ErrMerchantQuota, "delete snapshots with holdfast forget, or ask an operator for an invitation with a larger --quota and run holdfast network join CODE"},
+		{shardrpc.ErrMerchantQuota, "ask an operator for an invitation with a larger --quota and run holdfast network join CODE, or delete snapshots with holdfast forget"},
 		remedied(shardrpc.ErrKeptRoom),
 
 		{participants.ErrOpen, "an open network has no invitations; give others an address from holdfast node status"},

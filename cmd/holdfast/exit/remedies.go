@@ -36,11 +36,11 @@ func remedies() map[error]remedy.Plan {
 	renew := remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}
 	lost := remedy.Remedy{Kind: GiveUpVolume, Destroys: true, Text: "if its disk is permanently lost, use --lost"}
 	return map[error]remedy.Plan{
-		object.ErrFull:    {{Kind: AskForSpace, Text: "ask the operators for more space, or try again later"}},
-		holders.ErrNoRoom: {{Kind: AskForSpace, Text: "ask those operators for more space"}},
+		object.ErrFull:    {situation.MoreSpace(AskForSpace, "ask the operators for more space", "SIZE")},
+		holders.ErrNoRoom: {situation.MoreSpace(AskForSpace, "ask those operators for more space", "SIZE")},
 		shardrpc.ErrQuota: {{Kind: AskForSpace, Text: "ask the owner for a larger quota",
 			Command: remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}}},
-		shardrpc.ErrKeptRoom:   ForKeptRoom("VAULT"),
+		shardrpc.ErrKeptRoom:   ForKeptRoom("VAULT", true),
 		charters.ErrUnfinished: {{Kind: RenewVotes, Text: "to end that, repeat this command when enough operators are up, or then run", Command: renew}},
 		replica.ErrVotesLost:   {{Kind: RenewVotes, Text: "stored data can be restored; to allow backups again, the owner runs", Command: renew}},
 		ledger.ErrFrozen:       {{Kind: RenewVotes, Text: "backups are stopped because a change of the vault was interrupted: its owner repeats that command, or runs", Command: renew}},
@@ -73,10 +73,7 @@ func remedies() map[error]remedy.Plan {
 }
 
 // ForKeptRoom returns the remedies for a vault whose new data the nodes refuse for the sake of other participants.
-func ForKeptRoom(vault string) remedy.Plan {
-	disk := remedy.Remedy{
-		Kind: AskForSpace, Text: "stored data can be restored; ask the operators for another disk",
-		Command: remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"},
-	}
-	return append(remedy.Plan{disk}, situation.BesideKeptRoom(vault)...)
+func ForKeptRoom(vault string, hasQuorum bool) remedy.Plan {
+	more := situation.MoreSpace(AskForSpace, "stored data can be restored; ask the operators for more space", "SIZE")
+	return append(remedy.Plan{more}, situation.BesideKeptRoom(vault, hasQuorum)...)
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/gateway/bucketpast"
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
+	"holdfast/health/situation"
 	"holdfast/internal/webpage"
 	"holdfast/vault/backuprun"
 )
@@ -67,7 +68,7 @@ func causes(otherWriter string) []cause {
 		{gateway.ErrOtherVersion, exit.Failed, "restart the gateway with this program, and run the command again"},
 		{gateway.ErrBrokenOff, exit.Network, "part of the work may be done; run the same command again"},
 		{gateway.ErrNotWritable, exit.Network, "nothing was changed; holdfast status says how many nodes answer"},
-		{table.ErrFull, exit.Full, "ask the operators for more space; holdfast status shows the quotas"},
+		{table.ErrFull, exit.Full, situation.LargerOffer(exit.AskForSpace, "ask the operators for more space").String() + "; holdfast status shows the quotas"},
 		{table.ErrReadOnly, exit.NoRight, hintWriterForCommand},
 		{table.ErrUnavailable, exit.Network, "run the same command again when more nodes are up; holdfast status says how many answer"},
 		{bucket.ErrNoBucket, exit.Failed, "holdfast bucket list shows the buckets"},

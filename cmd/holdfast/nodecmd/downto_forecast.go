@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/node/drain"
 )
@@ -86,14 +88,14 @@ func obstacleText(o drain.Obstacle) string {
 
 // obstacleHint is the next step when nothing can move.
 func obstacleHint(kind drain.ObstacleKind) string {
-	const addDisk = "add a disk: holdfast node volume add PATH --size SIZE"
+	moreSpace := situation.MoreSpace(exit.AskForSpace, "give this node more space", "SIZE").String()
 	switch kind {
 	case drain.Unanswered:
 		return "run this command again when the members are back"
 	case drain.OutdatedMembers:
 		return "ask the members named above to upgrade, and run this command again"
 	case drain.NoTaker:
-		return "join another server with this operator's key, and run this command again; or " + addDisk
+		return "join another server with this operator's key, and run this command again; or " + moreSpace
 	}
-	return addDisk
+	return moreSpace
 }

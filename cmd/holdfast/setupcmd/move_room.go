@@ -105,10 +105,9 @@ func (m *mover) moreRoom(room move.Room, lacks int64) remedy.Remedy {
 	if m.isOnOwnDisks() {
 		return remedy.Remedy{Kind: situation.KindOf(status.StepMakeRoom), Text: "make room on the store's disks, and run the same command again"}
 	}
-	return remedy.Remedy{
-		Kind: situation.KindOf(status.StepMoreSpace), Names: room.LimitedBy, Command: remedy.Command{"node", "volume", "add", "DIR", "--size", size},
-		Text: askToOffer(room, size) + " with {command}, and run the same command again",
-	}
+	more := situation.MoreSpace(situation.KindOf(status.StepMoreSpace), askToOffer(room, size), size, room.LimitedBy...)
+	more.Text += "; then run the same command again"
+	return more
 }
 
 func askToOffer(room move.Room, size string) string {
@@ -125,10 +124,9 @@ func (m *mover) moreRoomFor(s move.Shortage) remedy.Remedy {
 }
 
 func largerMainVolume(ask string, operators []string) remedy.Remedy {
-	return remedy.Remedy{
-		Kind: situation.KindOf(status.StepMoreSpace), Names: operators, Command: remedy.Command{"node", "volume", "resize", "main", "--size", "TOTAL"},
-		Text: ask + " on the main volume, which alone takes writes to buckets: {command}; then run the same command again",
-	}
+	more := situation.LargerOffer(situation.KindOf(status.StepMoreSpace), ask+" on the main volume, which alone takes writes to buckets", operators...)
+	more.Text += "; then run the same command again"
+	return more
 }
 
 func (m *mover) isOnOwnDisks() bool {

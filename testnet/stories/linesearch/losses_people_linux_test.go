@@ -161,10 +161,15 @@ func (p *person) follow(failed streettest.Result, args []string) []string {
 }
 
 func (p *person) askForRoom(r remedy.Remedy) {
+	more := int64(70) // megabytes
+	if _, size, isNamed := strings.Cut(r.Text, "to offer "); isNamed {
+		_, err := fmt.Sscanf(size, "%dMB", &more)
+		p.Must(err)
+	}
 	for _, op := range p.operators() {
 		if len(r.Names) == 0 || slices.Contains(r.Names, op.name) {
-			disk := op.machine.Path(fmt.Sprint("disk", len(op.machine.NodeStatus().Volumes)))
-			op.must(op.count(filledIn(r.Command, "DIR", disk, "SIZE", "70MB")...))
+			total := op.machine.NodeStatus().Capacity/1_000_000 + more
+			op.must(op.count(filledIn(r.Command, "TOTAL", fmt.Sprint(total, "MB"))...))
 		}
 	}
 	time.Sleep(time.Minute)

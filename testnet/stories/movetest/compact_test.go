@@ -17,7 +17,7 @@ func TestCompactThatFitsNowhereSaysWhatToOffer(t *testing.T) {
 		s.shrink(10_400_000, s.shops...)
 		s.expect(s.owner, 0, words("status"), "kept for participants that use less")
 		s.expect(s.owner, 0, words("compact"), "nothing can be repacked now")
-		s.expect(s.owner, 15, apply, "nothing can be repacked now", "node volume add DIR --size SIZE", "!node allow")
+		s.expect(s.owner, 15, apply, "nothing can be repacked now", "node volume resize main.*node volume add DIR --size SIZE", "!node allow")
 
 		s.allow() // the rule holds without a kept room too
 		s.expect(s.owner, 15, apply, "nothing can be repacked now", "!node allow")

@@ -33,7 +33,7 @@ func TestHistoryThatDoesNotFitStaysOnlyIfAccepted(t *testing.T) {
 		s.loseTwo()
 		tonight := s.write("orders", 7_000_000)
 		s.expect(s.owner, 0, words(move+" --dry-run"), "the history needs about")
-		refusal := s.expect(s.owner, 15, words(move+" --switch-anyway"), "would stay behind", "held until", `volume add DIR --size \d+MB`, "both kits", "!"+eviction)
+		refusal := s.expect(s.owner, 15, words(move+" --switch-anyway"), "would stay behind", "held until", `volume resize main.*volume add DIR --size \d+MB`, "both kits", "!"+eviction)
 		if strings.Count(refusal, s.folder) < 8 {
 			s.Errorf("not all of these are listed:\n%s", first)
 		}

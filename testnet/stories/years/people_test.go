@@ -233,7 +233,7 @@ func allAdvice() []step {
 		{`bring back (op-\d+)(.*if its disks are lost.*)`, (*world).bringBack},
 		{`--new-volume`, (*world).replaceDisk},
 		{`raise the capacity`, func(w *world, m message, _ []string) { w.startNode(w.addressed(m)[0]) }},
-		{`for a larger quota, another server or another disk`, nil}, // the operator has an alarm too
+		{`for a larger quota or more space`, nil}, // the operator has an alarm too
 		{`have another operator invited`, func(w *world, _ message, _ []string) { w.invite(); w.followNetwork() }},
 		{`the change needs guardians, which`, func(w *world, _ message, _ []string) { w.changeGuardians() }},
 		{`step 2 is due|holdfast guardian approve`, nil}, // the owner repeats the command that has had to wait
