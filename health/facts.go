@@ -56,6 +56,7 @@ type Facts struct {
 	Readiness  charters.Readiness
 	Handover   Handover
 	Moves      Moves
+	Behind     []Behind
 	KitHere    bool
 	Entrances  keptkit.Entrances
 	NotOnPaper []string        // the disks and copies that the kit lacks

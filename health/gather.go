@@ -60,6 +60,8 @@ func (f *Facts) addRequests(ctx context.Context, s *vault.Session) error {
 
 // GatherData is the second half of Gather, which asks the holders too.
 func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
+	behind := lookBehind(ctx, s)
+	defer func() { f.noteBehind(behind()) }()
 	glance := follow.Begin(ctx, s)
 	defer glance.Stop()
 	st, err := s.Inspector.Status(ctx, status.StatusSamples)

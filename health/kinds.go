@@ -40,6 +40,9 @@ const (
 	ChangeUrgent    concern.Kind = "change_urgent"
 	VotedTwice      concern.Kind = "voted_twice"  // members have voted for two entries at one place
 	SignedTwice     concern.Kind = "signed_twice" // a device has signed two
+
+	OldVaultEviction concern.Kind = "old_vault_eviction" // Eviction, of an old vault with history that this one lacks
+	OldVaultMargin   concern.Kind = "old_vault_margin"   // such a vault has lost margin since the move
 )
 
 // The kinds of notes.

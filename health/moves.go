@@ -12,7 +12,6 @@ import (
 	"holdfast/offsite"
 	"holdfast/offsite/destination"
 	"holdfast/placement/holdings"
-	"holdfast/store/seats"
 	"holdfast/vault"
 	"holdfast/vault/oldvault"
 )
@@ -38,25 +37,28 @@ func (f Facts) movesOf(s *vault.Session) Moves {
 		return f.movesOfOld(s)
 	}
 	unfinished, _ := oldvault.Unfinished(s.Replica.Home, s.Replica.Vault())
-	return Moves{Filling: unfinished.NewName, Old: slices.DeleteFunc(oldvault.Of(s.Replica.Home, Profiles(s.Replica.Home, s.Replica.Vault())...), func(name string) bool {
-		p, _ := s.Replica.Home.Load(name)
-		old, err := p.FirstCharter()
-		storeIsGivenUp := seats.IsNetwork(old.Network) && old.Network != s.Replica.Charter().Network
-		return err != nil || storeIsGivenUp
-	})}
+	return Moves{Filling: unfinished.NewName, Old: oldvault.Replaced(s.Replica)}
 }
 
 func (f Facts) movesOfOld(s *vault.Session) Moves {
 	gap, isOpen := oldvault.GapOf(s.Replica.Home, s.Replica.Vault(), oldvault.WritesOf(s.Replica))
 	found := Moves{Folder: s.Replica.Home.VaultDir(s.Replica.Name()), Spare: !isOpen, Gap: gap}
 	found.CopyHelps = !gap.Unproven && f.Standing.Freshness == ledger.FreshProven
-	ending := map[string]bool{} // a friend has given notice
-	eachDestination(s, func(_ offsite.Config, r destination.Record) { ending[r.ID] = !r.Ends.IsZero() })
-	current := slices.DeleteFunc(slices.Clone(f.Copies), func(c holdings.Copy) bool { return c.Behind || c.Uncommitted || ending[c.ID] })
-	if best, survives := holdings.Survivor(current); survives && found.CopyHelps {
-		found.InCopy = &best
+	if found.CopyHelps {
+		found.InCopy = survivingCopy(s, f.Copies)
 	}
 	return found
+}
+
+// survivingCopy returns the best copy that has all of a vault, and survives the loss of this machine; nil for none.
+func survivingCopy(s *vault.Session, all []holdings.Copy) *holdings.Copy {
+	ending := map[string]bool{} // a friend has given notice
+	eachDestination(s, func(_ offsite.Config, r destination.Record) { ending[r.ID] = !r.Ends.IsZero() })
+	current := slices.DeleteFunc(slices.Clone(all), func(c holdings.Copy) bool { return c.Behind || c.Uncommitted || ending[c.ID] })
+	if best, survives := holdings.Survivor(current); survives {
+		return &best
+	}
+	return nil
 }
 
 func (f Facts) ofMoves() (all []concern.Concern) {
@@ -69,6 +71,9 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 	for _, name := range f.Moves.Old {
 		c := note(OldVault, "the old vault "+name+" still takes space, here or at friends, until you end it",
 			"holdfast status --vault "+name+" says how")
+		if i := slices.IndexFunc(f.Behind, func(b Behind) bool { return b.Name == name }); i >= 0 {
+			c.Subject, c.Next = f.Behind[i].noteText(), "keep the old kit; "+c.Next+" to go on"
+		}
 		c.Key = name
 		all = append(all, c)
 	}
@@ -100,11 +105,19 @@ func (f Facts) endingText() string {
 	return strings.Join(steps, "; ")
 }
 
-func (f Facts) lateStep() []string {
-	if f.Moves.Gap.Late == "" {
+func (f Facts) lateStep() (steps []string) {
+	for _, r := range carryLate(f.Moves.Gap) {
+		steps = append(steps, r.String())
+	}
+	return steps
+}
+
+// carryLate is empty if a further pass of the move cannot close a gap.
+func carryLate(gap oldvault.Gap) remedy.Plan {
+	if gap.Late == "" {
 		return nil
 	}
-	return []string{remedy.Remedy{Text: f.Moves.Gap.Late, Command: remedy.Command{"vault", "move", "--late"}}.String()}
+	return remedy.Plan{{Text: gap.Late, Command: remedy.Command{"vault", "move", "--late"}}}
 }
 
 // stepsBesideCopy names no deletion, which the copy would follow, and keeps the folder, from which runs reach the copy.

@@ -26,7 +26,13 @@ const HintOffsite = "holdfast offsite add BUCKET-OR-DISK"
 
 // CountCopies gives a status the vault's off-site copies, and returns them with the best first. The error of a record
 // that cannot be read is among the concerns.
-func CountCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
+func CountCopies(s *vault.Session, st *status.Status) []holdings.Copy {
+	all := listCopies(s, st)
+	st.CountCopies(all, HasOtherMachines(s))
+	return all
+}
+
+func listCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
 	findKit(s, st)
 	newest := newestCommit(s)
 	hasOpenWrites := st.Buckets != nil && (st.Buckets.Uncommitted > 0 || st.Buckets.Doubt() != nil)
@@ -41,7 +47,6 @@ func CountCopies(s *vault.Session, st *status.Status) (all []holdings.Copy) {
 		all = append(all, c)
 	})
 	holdings.SortCopies(all)
-	st.CountCopies(all, HasOtherMachines(s))
 	return all
 }
 

@@ -70,6 +70,8 @@ const matrix = `
 	seat_moving        -    x    -      -
 	seat_spare         -    x    -      -
 	old_vault          -    x    -      -
+	old_vault_eviction x    x    x      now
+	old_vault_margin   x    x    x      day
 	move_unfinished    -    x    -      -
 	moved_out          -    x    -      -
 	sole_entrance      -    x    -      -

@@ -132,7 +132,7 @@ func (r Restored) err(end restore.Outcome) error {
 
 // afterLoss names both snapshots that the caller can choose.
 func afterLoss(l catalog.Loss) error {
-	before := "the last one before the loss is gone"
+	before := "the last one before the loss is not in this vault"
 	if l.Last.Open {
 		before = fmt.Sprintf("name %.8s for the files before the loss", l.Last.ID())
 	}

@@ -84,7 +84,7 @@ func TestNoPageOfALoneOwnerSpeaksOfANetwork(t *testing.T) {
 func TestNoVerdictOfALoneOwnerSpeaksOfANetwork(t *testing.T) {
 	needsOthers := []string{
 		string(health.OperatorLeaving), string(health.Eviction), string(health.WeakRelays), string(health.SoleEntrance),
-		string(health.SeatMoving), string(health.SeatSpare), string(health.GrowthWaits),
+		string(health.SeatMoving), string(health.SeatSpare), string(health.GrowthWaits), string(health.OldVaultEviction), string(health.OldVaultMargin),
 	}
 	states := map[string]overview.Facts{}
 	for _, flaw := range healthtest.Flaws() {

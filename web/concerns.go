@@ -100,6 +100,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{watch, say("ending", "names", f.Ending), say("next_status"), "", nil}}
 	case health.Eviction:
 		return []concern{{watch, say("evicting", "names", f.Evicting), say("next_status"), "", nil}}
+	case health.OldVaultEviction, health.OldVaultMargin:
+		return []concern{oldVaultRow(c)}
 	case health.HistoryWithheld:
 		return []concern{{watch, say("history_withheld"), say("next_status"), "", nil}}
 	case health.WeakRelays:
@@ -120,6 +122,16 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
 	}
 	return rows
+}
+
+// oldVaultRow words a danger to the history that a move has left behind.
+func oldVaultRow(c overview.Concern) concern {
+	name, _, _ := strings.Cut(c.Key, "/")
+	text := say("old_vault_margin", "name", name)
+	if c.Kind == health.OldVaultEviction {
+		text = say("old_vault_eviction", "name", name)
+	}
+	return concern{toneOf(c), text, say("next_status"), "", nil}
 }
 
 // resumeRow words what a lost machine did, and this one does not do yet.

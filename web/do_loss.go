@@ -37,6 +37,9 @@ func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 		return nil
 	}
 	row := concern{Tone: bad, Text: lossText(l), Next: say("sudden_gone"), Buttons: []link{v.button("accept-loss", "loss", l.Key, "id", l.ID)}}
+	if l.OldVault != "" {
+		row.Next = say("sudden_in_old_vault", "name", l.OldVault)
+	}
 	if l.Before.IsZero() {
 		return []concern{row}
 	}

@@ -159,6 +159,7 @@ func (m *Move) Finish(ctx context.Context) (undone []string, err error) {
 	if m.backedUp { // a job may be writing to the new vault, and ends by itself
 		m.Options.Wait = max(m.Options.Wait, jobsEnd)
 	}
+	defer m.noteMargin(ctx) // once the writers run again
 	pause, err := m.pauseWriters(ctx)
 	defer func() { undone = append(undone, m.resume(context.WithoutCancel(ctx), pause)...) }()
 	if err == nil && m.Stage == Copying {

@@ -20,6 +20,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 	"holdfast/vault/oldvault"
+	"holdfast/vault/replica"
 )
 
 // switchOver gives the new vault the old one's name. Each step does only what is missing.
@@ -43,6 +44,24 @@ func (m *Move) switchOver(ctx context.Context, p *pause) (undone []string, err e
 	}
 	m.Stage, m.Switched = Moved, time.Now()
 	return undone, m.save()
+}
+
+// noteMargin takes the first look at an old vault that is still needed, with which later looks compare. If it fails, the
+// next status or check takes its place.
+func (m *Move) noteMargin(ctx context.Context) {
+	if m.Stage != Moved {
+		return
+	}
+	filled, err := replica.Cached(m.Home, m.Name)
+	if err != nil || !slices.ContainsFunc(oldvault.Behind(filled), func(left oldvault.Left) bool { return left.Vault == m.Old }) {
+		return
+	}
+	old, err := replica.Open(ctx, m.Home, m.OldName, local.Options{Now: m.Options.Now, Book: m.Options.Book, Reads: true})
+	if err != nil {
+		return
+	}
+	defer old.Close()
+	_, _ = oldvault.Look(ctx, ctx, old)
 }
 
 func (m *Move) exchangeNames() error {

@@ -5,8 +5,17 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/diskspace"
 	"holdfast/store/seats"
+	"holdfast/vault/holders"
+	"holdfast/vault/oldvault"
 	"holdfast/vault/status"
 )
+
+// behind gives a vault an old one, of which a look has shown something.
+func behind(s oldvault.Sight) func(*health.Facts) {
+	return func(f *health.Facts) {
+		f.Behind = []health.Behind{{Left: oldvault.Left{Name: "shop-old", Vault: f.Vault}, Sight: s, Asked: true}}
+	}
+}
 
 // ofStore returns the concerns of a vault that one person has begun.
 func ofStore() []Flaw {
@@ -16,6 +25,10 @@ func ofStore() []Flaw {
 		{health.SeatMoving, "moving away from seat-4", func(f *health.Facts) { f.Handover.Moving = []string{"seat-4"} }},
 		{health.SeatSpare, "no longer needs seat-3", func(f *health.Facts) { f.Handover.Spare = []string{"seat-3"} }},
 		{health.OldVault, "status --vault shop-old", func(f *health.Facts) { f.Moves.Old = []string{"shop-old"} }},
+		{health.OldVaultEviction, "notice of evicting the old vault shop-old", behind(oldvault.Sight{
+			Evictions: []holders.End{{Kind: holders.EndEviction, Name: "op-2", At: Now().AddDate(0, 0, 60)}},
+		})},
+		{health.OldVaultMargin, "has lost margin since the move", behind(oldvault.Sight{Silent: []string{"op-2"}, Answers: 2, DataGoneAfter: 1, Before: 2})},
 		{health.MoveUnfinished, "a recovery needs both kits", func(f *health.Facts) { f.Moves.Filling = "shop-new" }},
 		{health.MovedOut, "a move has replaced this vault", func(f *health.Facts) { f.Moves.Folder, f.Moves.Spare = "/home/vaults/shop-old", true }},
 		{health.RoomLow, "limited by bakery", func(f *health.Facts) {

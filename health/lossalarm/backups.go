@@ -69,13 +69,22 @@ func inVault(s *vault.Session, l catalog.Loss) concern.Concern {
 	if l.Last.Link.CID.Defined() {
 		return c
 	}
-	handed, _ := handover.Load(s.Replica.Home.VaultDir(s.Replica.Name())) // the backup warns of a damaged record
-	isUncarried := slices.ContainsFunc(handed.Backups, func(b handover.Backup) bool { return b.Original == l.Before && len(b.Parts) > 0 })
-	if old, found := oldvault.Before(s.Replica.Home, s.Replica.Vault()); found && isUncarried {
-		c.Subject = strings.TrimSuffix(c.Subject, lastIsDeleted) + "; the last snapshot before that is in the old vault"
-		c.Next = fmt.Sprintf("find it with: holdfast snapshots --vault %s; after restoring it, or if this was intended: holdfast loss accept %.8s --only %s",
-			old, l.Newest.ID(), l.ID())
+	behind := oldvault.Behind(s.Replica)
+	if len(behind) == 0 {
+		return c
 	}
+	handed, _ := handover.Load(s.Replica.Home.VaultDir(s.Replica.Name())) // the backup warns of a damaged record
+	where := "is not in this vault, but may be in the old vault"
+	if slices.ContainsFunc(handed.Backups, func(b handover.Backup) bool { return b.Original == l.Before && len(b.Parts) > 0 }) {
+		where = "is in the old vault"
+	}
+	var lists []string
+	for _, old := range behind {
+		lists = append(lists, "holdfast snapshots --vault "+old.Reader)
+	}
+	c.Subject = strings.TrimSuffix(c.Subject, lastIsDeleted) + "; the last snapshot before that " + where
+	c.Next = fmt.Sprintf("find it with: %s; after restoring it, or if this was intended: holdfast loss accept %.8s --only %s",
+		strings.Join(lists, ", or "), l.Newest.ID(), l.ID())
 	return c
 }
 

@@ -68,15 +68,6 @@ func Finished(h local.Home, old ident.CID) (Move, bool) {
 	return find(h, func(m Move) bool { return m.isFinished() && m.Old == old })
 }
 
-// Before returns this machine's name for the vault from which a move fills another, or has filled it.
-func Before(h local.Home, vault ident.CID) (name string, found bool) {
-	m, found := find(h, func(m Move) bool { return m.New == vault })
-	if m.isFinished() {
-		return m.OldName, h.Taken(m.OldName)
-	}
-	return m.Name, found
-}
-
 // NameInJobs returns the name by which jobs and settings know a vault. That is its own, unless a move is filling it.
 func NameInJobs(h local.Home, p local.Profile) string {
 	if m, found := find(h, func(m Move) bool { return !m.isFinished() && m.New == p.Vault }); found {

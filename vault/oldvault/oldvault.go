@@ -32,8 +32,8 @@ func IsNewOf(h local.Home, name, replaced string) bool {
 	return parts != nil && parts[1] == Stem(replaced) && h.IsAside(name)
 }
 
-// Of returns the names of all vaults that were replaced under one of some names.
-func Of(h local.Home, names ...string) []string {
+// replacedUnder returns the names of all vaults that were replaced under one of some names.
+func replacedUnder(h local.Home, names []string) []string {
 	all, _ := h.Names() // a folder that cannot be listed has none
 	return slices.DeleteFunc(all, func(old string) bool {
 		return !Is(h, old) || !slices.ContainsFunc(names, func(name string) bool { return Stem(name) == pattern.FindStringSubmatch(old)[1] })

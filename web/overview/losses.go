@@ -9,6 +9,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/backuprun"
+	"holdfast/vault/oldvault"
 )
 
 // SuddenLoss is an open loss in a source of backups, or in a bucket.
@@ -27,6 +28,7 @@ type SuddenLoss struct {
 	Snapshot, Inside string // the ID of that state, and the path in it
 	Rewritten        bool   // files were taken out of that state
 	Newest           string // the ID of the source's newest snapshot
+	OldVault         string // one that may have that state, if this vault lacks it
 }
 
 // addLosses leaves out what it cannot read: the concern itself is listed all the same.
@@ -56,6 +58,8 @@ func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 		}
 		if l.Last.Link.CID.Defined() {
 			one.Before, one.Snapshot = l.Last.When(), l.Last.ID()
+		} else if behind := oldvault.Behind(g.s.Replica); len(behind) > 0 {
+			one.OldVault = behind[0].Reader
 		}
 		g.Losses = append(g.Losses, one)
 	}

@@ -38,7 +38,7 @@ func (a *App) WithAdvice(c *cobra.Command) {
 	if run := c.RunE; run != nil {
 		c.RunE = func(c *cobra.Command, args []string) error {
 			a.Hints.begin(c)
-			return a.Advised(c, run(c, args))
+			return a.withOldVaults(c, a.Advised(c, run(c, args)))
 		}
 	}
 }

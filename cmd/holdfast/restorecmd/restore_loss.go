@@ -57,7 +57,8 @@ func (r *Restoring) tellLossChoice(out restore.Outcome) {
 		r.Tell("To get the files as they were before the loss, at " + typed.FormatTime(losses[i].Last.When()) + ", run:")
 		cli.Writef(r.Err, "  %s\n", m.CommandBefore) // in one line, to be copied
 	} else {
-		r.Warn("the last snapshot before the loss is gone; holdfast snapshots lists the others")
+		r.Warn("the last snapshot before the loss is not in this vault; holdfast snapshots lists the others")
+		r.PointToOldVaults()
 	}
 	r.Tell("If the loss was intended, and you want the files as they were after it, run:")
 	cli.Writef(r.Err, "  %s\n", m.CommandAfter)

@@ -110,20 +110,21 @@ func (b BucketFlags) Open(ctx context.Context, a *cli.App, s *vault.Session, st 
 }
 
 func noSuchBucket(name string, others []string, at time.Time, doubt error) error {
-	text, hint := "the vault has no bucket "+name, "if it was deleted, add --at with an earlier time, or --versions locked"
+	has, text, hint := "has", name, "if it was deleted, add --at with an earlier time, or --versions locked"
 	if !at.IsZero() {
-		text, hint = "the vault had no bucket "+name+" at "+typed.FormatTime(at), "try another time"
+		has, text, hint = "had", name+" at "+typed.FormatTime(at), "try another time"
 	}
 	if len(others) > 0 {
 		text += ", only " + prose.Some(others)
 	}
+	err := fmt.Errorf("the vault %s %w %s", has, cli.ErrNoBucket, text)
 	if errors.Is(doubt, bucketview.ErrStale) {
-		return poll.Absent("bucket "+name, errors.New(text), doubt)
+		return poll.Absent("bucket "+name, err, doubt)
 	}
 	if doubt != nil {
-		return StaleBucket(fmt.Errorf("%s; %w", text, doubt))
+		return StaleBucket(fmt.Errorf("%w; %w", err, doubt))
 	}
-	return exit.WithHint(errors.New(text), exit.Failed, hint)
+	return exit.WithHint(err, exit.Failed, hint)
 }
 
 // Close leaves the session open.

@@ -86,13 +86,14 @@ func Ask(ctx context.Context, opener rpc.Opener, ch ledger.Charter) margin.Repor
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	all := fan.Map(ch.Members, fan.All, func(m ledger.Member) margin.Report {
-		found, _ := askOne(ctx, opener, m.Node, ch.ID()) // a member that is down, or of an older release, has no say
+		found, _ := AskOne(ctx, opener, m.Node, ch.ID()) // a member that is down, or of an older release, has no say
 		return found
 	})
-	return median(slices.DeleteFunc(all, func(r margin.Report) bool { return r.Level == "" }))
+	return Median(slices.DeleteFunc(all, func(r margin.Report) bool { return r.Level == "" }))
 }
 
-func askOne(ctx context.Context, opener rpc.Opener, node ident.PublicKey, vault ident.CID) (margin.Report, error) {
+// AskOne returns what one member says.
+func AskOne(ctx context.Context, opener rpc.Opener, node ident.PublicKey, vault ident.CID) (margin.Report, error) {
 	pool := rpc.PoolTo(opener, node, Protocol, rpc.Limits{}, nil)
 	defer pool.Close()
 	var a answer
@@ -109,10 +110,10 @@ func askOne(ctx context.Context, opener rpc.Opener, node ident.PublicKey, vault 
 	return a.report()
 }
 
-// median keeps a minority from hiding a loss, or inventing one. It reorders the reports.
+// Median keeps a minority from hiding a loss, or inventing one. It reorders the reports.
 //
 // SPEC: A reader takes the median of each number and of the level, and of two in the middle the worse one.
-func median(all []margin.Report) margin.Report {
+func Median(all []margin.Report) margin.Report {
 	if len(all) == 0 {
 		return margin.Report{}
 	}

@@ -26,7 +26,7 @@ func TestALiarNeitherHidesNorInventsALoss(t *testing.T) {
 		{[]margin.Report{whole, low}, low},
 		{nil, margin.Report{}},
 	} {
-		if got := median(c.said); got != c.want {
+		if got := Median(c.said); got != c.want {
 			t.Errorf("of %#v: %#v", c.said, got)
 		}
 	}
