@@ -1,6 +1,7 @@
 package member
 
 import (
+	"iter"
 	"time"
 
 	"holdfast/internal/ident"
@@ -140,6 +141,27 @@ func (s *Store) Backups(vault ident.CID) (all []Backup, err error) {
 		}
 	}
 	return all, err
+}
+
+// BackupsFrom goes through the backups of a lane, from its head back. It costs by the entries that it passes.
+// An error ends the sequence.
+func (s *Store) BackupsFrom(vault ident.CID, head ledger.LaneHead) iter.Seq2[Backup, error] {
+	return func(yield func(Backup, error) bool) {
+		v, err := s.vault(vault)
+		for height := head.Height; err == nil && height > 0; height-- {
+			var found []Backup
+			err = v.read(func(x index) (err error) {
+				found, err = x.backups(head.Lane, height, height)
+				return err
+			})
+			if len(found) > 0 && !yield(found[0], nil) {
+				return
+			}
+		}
+		if err != nil {
+			yield(Backup{}, err)
+		}
+	}
 }
 
 func (x index) backups(lane ident.PublicKey, from, to int64) (all []Backup, err error) {

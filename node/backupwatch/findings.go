@@ -1,0 +1,83 @@
+package backupwatch
+
+import (
+	"fmt"
+	"slices"
+
+	"holdfast/internal/prose"
+)
+
+// This file holds the verdict and the next steps in words.
+
+// Finding is one part of the verdict.
+type Finding struct {
+	Text        string
+	NeedsPerson bool
+	Next        string // a step, if it needs a person
+}
+
+// Findings returns the verdict on all participants, the worst first. A nil report has none.
+func (r *Report) Findings() (all []Finding) {
+	if r == nil {
+		return nil
+	}
+	if silent := r.in(Silent); len(silent) > 0 {
+		all = append(all, Finding{subject(silent) + " stopped backing up", true, silent[0].Next()})
+	}
+	if late := r.in(Missed); len(late) > 0 {
+		all = append(all, Finding{subject(late) + " missed a backup", true, late[0].Next()})
+	}
+	if weak := slices.DeleteFunc(r.Rows(), Row.keepsMargin); len(weak) > 0 {
+		text := "the margin of " + prose.Plural(len(weak), "vault") + " is reduced"
+		all = append(all, Finding{text, true, "ask the owner of each vault with a reduced margin to run: holdfast status"})
+	}
+	if unknown := r.in(Unknown); len(unknown) > 0 {
+		const next = "this node may still be catching up, so look again in ten minutes; if that does not help, run: holdfast node doctor"
+		all = append(all, Finding{"this node cannot judge the backups of " + labels(unknown), true, next})
+	}
+	if onTime := len(r.in(OnTime)); len(all) == 0 && onTime > 0 {
+		all = append(all, Finding{Text: onTimeText(onTime, len(r.Participants)-len(r.in(Removed)))})
+	}
+	return all
+}
+
+func onTimeText(onTime, participants int) string {
+	if onTime == participants {
+		return "all back up on time"
+	}
+	return fmt.Sprintf("%d of %d %s up on time", onTime, participants, "back"+prose.Mark(onTime == 1, "s"))
+}
+
+func (r *Report) in(s State) []Participant {
+	return slices.DeleteFunc(slices.Clone(r.Participants), func(p Participant) bool { return p.State != s })
+}
+
+// keepsMargin is true of a vault that this node has evicted, since its operator has chosen that loss.
+func (r Row) keepsMargin() bool { return r.Margin == nil || r.Evicted || !r.Margin.Level.NeedsPerson() }
+
+func labels(some []Participant) string {
+	var all []string
+	for _, p := range some {
+		all = append(all, p.Label)
+	}
+	return prose.Some(all)
+}
+
+func subject(some []Participant) string {
+	if len(some) == 1 {
+		return labels(some) + " has"
+	}
+	return labels(some) + " have"
+}
+
+// Next returns the step for a participant that has missed a backup or is silent.
+func (p Participant) Next() string {
+	if p.Self {
+		return "on the machine that makes your backups, run: holdfast status"
+	}
+	ask := "ask " + p.Label + " to run \"holdfast status\" on its own machine"
+	if p.State != Silent {
+		return ask
+	}
+	return ask + "; if it has left for good, each operator runs: holdfast network remove " + p.Fingerprint
+}
