@@ -32,7 +32,7 @@ const (
 // Alert is one thing that an operator should know about a node.
 type Alert struct {
 	Severity Severity  `json:"severity"`
-	Category string    `json:"category"` // volume, space, disk, clock, certificate, allowance, configuration, network, segments, margin, eviction, votes, state
+	Category string    `json:"category"` // volume, space, disk, clock, certificate, allowance, configuration, network, segments, margin, backups, eviction, votes, state
 	Text     string    `json:"text"`     // one sentence, without any raw error
 	Hint     string    `json:"hint,omitempty"`
 	Detail   string    `json:"detail,omitempty"` // the error or the addresses behind it
@@ -69,7 +69,7 @@ func (n *Node) alerts(s Status) []Alert {
 	agreed := clock.Corrected(n.now(), s.othersAhead())
 	list := slices.Concat(
 		ofState(s), ofDisk(s), ofKeptRoom(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s), ofEntrance(s),
-		ofSegments(s), ofVotes(s), ofMargins(s, n.hostsOf, n.now()), ofLimits(s), ofQuota(n.config.VaultQuota),
+		ofSegments(s), ofVotes(s), ofMargins(s, n.hostsOf, n.now()), ofBackups(s.Backups, n.orders != nil), ofLimits(s), ofQuota(n.config.VaultQuota),
 		n.ofEvictions(n.now()), n.ofConfig(), n.ofRoster(agreed), n.ofParticipants(), n.ofCopies(), ofAllowances(n.policy.Ending(agreed), agreed),
 	)
 	for _, err := range n.policy.Errors() {

@@ -199,6 +199,10 @@ func (s Status) judges(category concern.Kind, now time.Time) bool {
 		if now.Sub(s.Started).Abs() < settleTime {
 			return false
 		}
+	case categoryBackups: // if the file of its alarms was lost, the node raises them again once it has caught up
+		if s.Backups == nil || now.Sub(s.Started).Abs() < settleTime {
+			return false
+		}
 	}
 	return serves(s.State) && len(s.Volumes) > 0
 }

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/backupwatch"
 	"holdfast/node/members"
 	"holdfast/node/participants"
 	"holdfast/node/volume"
@@ -25,6 +26,7 @@ func (n *Node) openNetwork() {
 	}
 	n.keeper = participants.Open(participants.Config{Dir: n.dir, Speaker: n.speaker(), About: n.about, Changes: &n.changes, Now: n.now, Log: n.log})
 	n.policy.Follow(n.keeper)
+	n.backups = backupwatch.Open(n.dir)
 }
 
 // serveNetwork answers the closed network's protocol.

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/node/backupwatch"
 	"holdfast/node/catchup"
 	"holdfast/node/clock"
 	"holdfast/node/drain"
@@ -63,6 +64,7 @@ type Node struct {
 	keys      identity.Keyring
 	policy    *policy.Policy
 	keeper    *participants.Keeper // nil in an open network
+	backups   *backupwatch.Watch   // likewise
 	stop      *drain.StopChecker
 	drainer   *drain.Drainer
 	giver     atomic.Pointer[drain.Giver]
@@ -190,6 +192,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	n.safety = newSafety(n.now)
+	n.safety.readsBackups = n.backups != nil
 	n.neighbours = peers.NewNeighbours(func(ctx context.Context, most int) ([]p2p.Node, error) {
 		nodes, err := peers.Sample(ctx, n.host.Some, most, n.auditing.HolderNodes(ctx))
 		n.auditing.Observe(ctx, n.host.Known()) // also who announced an absence and was gone before this look
@@ -300,6 +303,13 @@ func (n *Node) watchClock(context.Context) error {
 		n.log.Info("the clock is trusted again")
 	}
 	return n.clock.Remember()
+}
+
+// trustsClock reports whether other nodes have confirmed the clock, or have had the time to.
+func (n *Node) trustsClock(now time.Time) bool {
+	others, _ := n.neighbours.Seen()
+	hadTime := others > 0 || now.Sub(n.started) >= aloneFor
+	return hadTime && n.clock.Doubt() == nil
 }
 
 // close closes what is open, the network first so that nobody is half served.

@@ -79,6 +79,7 @@ func TestMetricReference(t *testing.T) {
 	metrics := described(t)
 	reference.CheckPart(t, "metrics.md", "node", metrics.Table())
 	few := []string{"version", "state", "volume", "op", "rpc", "code", "number", "dir", "class", "severity", "category"}
+	few = append(few, "participant", "fingerprint") // a closed network has at most network.MaxParticipants
 	for name, m := range metrics {
 		for _, label := range m.Labels {
 			if !slices.Contains(few, label) {

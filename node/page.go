@@ -11,8 +11,10 @@ import (
 
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
+	"holdfast/node/backupwatch"
 	"holdfast/node/drain"
 	"holdfast/node/traffic"
+	"holdfast/placement/margin"
 )
 
 //go:embed page
@@ -29,7 +31,7 @@ type page struct {
 func newPage(status func(ctx context.Context) Status, others func(ctx context.Context) networkPart, now func() time.Time) *page {
 	return &page{status: status, others: others, now: now, page: webpage.Parse(pageFiles, "page/*.html", map[string]any{
 		"stateClass": stateClass, "holderClass": holderClass, "marginClass": marginClass, "severityClass": severityClass,
-		"sentence": asSentence, "short": short, "className": className, "drained": func(d *drain.Status) float64 { return webpage.Part(d.Of-d.Shards, d.Of) }, "hundredths": func(part float64) float64 { return 100 * part },
+		"backupClass": backupClass, "levelClass": levelClass, "sentence": asSentence, "short": short, "className": className, "drained": func(d *drain.Status) float64 { return webpage.Part(d.Of-d.Shards, d.Of) }, "hundredths": func(part float64) float64 { return 100 * part },
 		"seconds": func(s float64) string { return webpage.Span(time.Duration(s * float64(time.Second))) },
 	})}
 }
@@ -146,6 +148,30 @@ func marginClass(c *CustodyStatus) string {
 		return classBad
 	}
 	return classWatch
+}
+
+// levelClass is how the margin of a vault is coloured.
+func levelClass(l margin.Level) string {
+	switch l {
+	case margin.Whole:
+		return classGood
+	case margin.Critical:
+		return classBad
+	}
+	return classWatch
+}
+
+// backupClass is how the state of a participant's backups is coloured.
+func backupClass(s backupwatch.State) string {
+	switch {
+	case s == backupwatch.OnTime:
+		return classGood
+	case s == backupwatch.Silent:
+		return classBad
+	case s.NeedsPerson():
+		return classWatch
+	}
+	return classStill
 }
 
 func severityClass(s Severity) string {

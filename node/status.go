@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/ledger"
+	"holdfast/node/backupwatch"
 	"holdfast/node/book"
 	"holdfast/node/clock"
 	"holdfast/node/drain"
@@ -69,6 +70,8 @@ type Status struct {
 	Erased   int64         `json:"erased_24h"`      // bytes that were
 	Vaults   []VaultStatus `json:"vaults"`
 
+	Backups *backupwatch.Report `json:"backups,omitempty"` // of the participants of a closed network
+
 	Logs LogStatus `json:"logs,omitzero"` // of buckets, that are in no commit yet
 
 	Page       string   `json:"page"`        // the URL of the node's page, on its own machine
@@ -95,6 +98,7 @@ type Status struct {
 	Audits   AuditStatus        `json:"audits"`
 	Scrub    volume.ScrubStatus `json:"scrub"`
 
+	owned    ownedVaults // behind Backups; nil if the volumes could not be read
 	largest  policy.LargestUser
 	doubt    error        // behind Doubt
 	wayIn    wayin.Report // behind Reach
@@ -130,6 +134,8 @@ type VaultStatus struct {
 
 	*margin.Report              // of a member: by its own audits
 	losses         *vaultMargin // behind Report
+
+	backups *backupwatch.History // of a member in a closed network; nil if it could not be read
 
 	// mayBeSuperseded says that the charter is newer than this node's certificate, and has a vote key that the node
 	// cannot use. A rebuilt copy of the node may have made that key.
@@ -214,6 +220,7 @@ func (n *Node) look(ctx context.Context) Status {
 	}
 	s.Reach, s.wayIn = n.reachStatus()
 	s.Drain, s.PartialDrain = n.drainer.Status(), n.giver.Load().Status()
+	s.Backups = n.judgeBackups(s)
 	s.Alerts = n.alerts(s)
 	return s
 }
@@ -242,6 +249,7 @@ func (n *Node) readVolumes(ctx context.Context, s *Status) error {
 		t := p.Board.Totals()
 		s.Audits = AuditStatus{t.Holders, t.Suspect, t.Gone, t.Missing, t.Issued, t.Passed, t.Failed, t.Timeouts}
 		s.Vaults = n.safety.vaults(p, n.policy, n.marginOf)
+		s.owned = n.ownedVaults(p, s.Vaults)
 		s.largest = n.policy.LargestUser(ctx, p)
 		s.Limits = limitsOf(p, s.Vaults)
 		addVoters(&n.lostVotes, p, n.keys.Cert, s.Vaults)

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/backupwatch"
 	"holdfast/node/volume"
 )
 
@@ -21,6 +22,8 @@ type CatalogStatus struct {
 type catalog struct {
 	CatalogStatus
 	heads []ident.CID // nil if it depends on the time too
+
+	backups *backupwatch.History // nil until it has been read
 }
 
 // catalogOf reads the head of every lane, unless these are the heads of the last time. A device's clock decides

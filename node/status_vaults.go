@@ -11,6 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
+	"holdfast/node/backupwatch"
 	"holdfast/node/policy"
 	"holdfast/node/volume"
 )
@@ -21,6 +22,8 @@ import (
 type safety struct {
 	now      func() time.Time
 	silences silences
+
+	readsBackups bool // only a closed network has participants to judge
 
 	mu      sync.Mutex
 	counted map[ident.CID]countedSafety
@@ -69,6 +72,7 @@ func (s *safety) vaults(p *volume.Stores, rules *policy.Policy, marginOf marginC
 		one.Quota, _ = rules.Allowed(v)
 		if c, ok := counted[v]; ok {
 			one.Custody, one.Catalog = &c.custody, &c.catalog.CatalogStatus
+			one.backups = c.catalog.backups
 			if c.margin.Level != "" {
 				one.Report, one.losses = &c.margin.Report, &c.margin
 			}
@@ -129,6 +133,9 @@ func (s *safety) of(p *volume.Stores, vault ident.CID, last catalog, marginOf ma
 	}
 	if c.catalog, err = catalogOf(p, vault, begun, last); err != nil {
 		return c, false
+	}
+	if s.readsBackups && c.catalog.backups == nil {
+		c.catalog.backups, _ = backupwatch.ReadHistory(p.Member, vault) // without it, the participant's state is unknown
 	}
 	c.custody = countSafety(m, p.Board, vault)
 	c.margin, _ = marginOf(p, vault) // a former member audits nothing

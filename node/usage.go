@@ -94,7 +94,6 @@ func (n *Node) saveUsage(ctx context.Context) {
 	}
 }
 
-// usageReading trusts the clock once other nodes have confirmed it, or have had the time to.
 func (n *Node) usageReading(ctx context.Context) usage.Reading {
 	var r usage.Reading
 	stored := map[ident.CID]int64{}
@@ -109,8 +108,7 @@ func (n *Node) usageReading(ctx context.Context) usage.Reading {
 	if err == nil {
 		r.Stored = stored
 	}
-	others, _ := n.neighbours.Seen()
 	r.Now = n.now()
-	r.Trusted = n.clock.Doubt() == nil && (others > 0 || r.Now.Sub(n.started) >= aloneFor)
+	r.Trusted = n.trustsClock(r.Now)
 	return r
 }

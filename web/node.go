@@ -21,6 +21,7 @@ type nodeView struct {
 	Status  *node.Status // nil unless the node has just answered
 	Used    float64      // percent
 	Network participantsView
+	Backups []participantVault
 	Actions []link
 }
 
@@ -47,6 +48,7 @@ func (s *Server) nodeView(wait time.Duration) nodeView {
 		return view
 	}
 	view.Status, view.Used = &a.Value, webpage.Part(a.Value.Used, a.Value.Capacity)
+	view.Backups = participantVaults(a.Value.Backups)
 	view.concern, view.Mark = concern{Tone: good, Text: say("node_well", "n", len(a.Value.Vaults)), Next: say("next_none")}, mark{good, say("mark_running")}
 	for _, alert := range a.Value.Alerts {
 		if a.Value.Drain != nil && a.Value.State == node.StateDraining && alert.Category == "state" {

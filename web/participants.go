@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/app/site"
+	"holdfast/node/backupwatch"
 	"holdfast/p2p/network/pass"
 )
 
@@ -23,6 +24,36 @@ func (s *Server) participants() participantsView {
 		return participantsView{Unread: causeOf(a.Err)}
 	}
 	return a.Value
+}
+
+// participantVault is a row about the backups of a participant, as this machine's node sees it.
+type participantVault struct {
+	backupwatch.Row
+	ShortID    string
+	Tone       tone // of its state
+	MarginText phrase
+}
+
+func participantVaults(r *backupwatch.Report) (rows []participantVault) {
+	for _, found := range r.Rows() {
+		row := participantVault{Row: found, ShortID: backupwatch.ShortID(found.ID), Tone: still}
+		switch {
+		case row.State == backupwatch.OnTime:
+			row.Tone = good
+		case row.State == backupwatch.Silent:
+			row.Tone = bad
+		case row.State.NeedsPerson():
+			row.Tone = watch
+		}
+		if row.Margin != nil {
+			row.MarginText = marginText(*row.Margin)
+		}
+		if row.Margin != nil && row.Margin.Level.NeedsPerson() {
+			row.MarginText = say("margin_low", "numbers", row.MarginText)
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 func (c Config) lookAtNetwork(ctx context.Context) (participantsView, error) {

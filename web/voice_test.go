@@ -45,7 +45,8 @@ func TestEveryKeyExists(t *testing.T) {
 		{"verdict_", "vault/status", "Verdict"}, {"next_", "vault/status", "StepKind"}, {"state_", "ledger", "CaseState"}, {"request_", "ledger", "RequestKind"},
 		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "health", "Part"},
 		{"buckets_", "vault/buckets/bucketview", "Alarm"}, {"rule_", "vault/visit", "Rule"}, {"invited_", "app/invite", "State"}, {"reach_", "p2p/network/census", "Reach"}, {"step_", "web", "setupStep"},
-		{"next_", "health/situation", "Kind"}, {"cover_", "vault/status", "Cover"}, {"due_", "vault/follow", "Kind"}, {"follow_", "vault/follow", "Action"},
+		{"next_", "health/situation", "Kind"}, {"cover_", "vault/status", "Cover"}, {"backups_state_", "node/backupwatch", "State"},
+		{"due_", "vault/follow", "Kind"}, {"follow_", "vault/follow", "Action"},
 	} {
 		for _, value := range constantsOf(t, c[1], c[2]) {
 			keys = append(keys, c[0]+value)

@@ -40,7 +40,7 @@ func symptoms() map[testnet.Harm]symptom {
 func complaints(s *node.Status) (list []node.Alert) {
 	for _, a := range s.Alerts {
 		others := a.Category == "votes" && !strings.Contains(a.Text, "this node")
-		if a.Severity != node.Info && !others && a.Category != "margin" {
+		if a.Severity != node.Info && !others && a.Category != "margin" && a.Category != "backups" {
 			list = append(list, a)
 		}
 	}

@@ -177,7 +177,7 @@ func (n *network) byConcern(h hint, r remedy.Remedy) *act {
 // actOfOperator decides by the category of an alert.
 func (n *network) actOfOperator(s *server, h hint) *act {
 	switch h.Kind {
-	case "margin", "votes": // the owner has an alarm too
+	case "margin", "votes", "backups": // the owner has an alarm too
 		return &act{}
 	case "space":
 		if drain := commandIn(h.Plan.String(), "node volume drain"); drain != nil {

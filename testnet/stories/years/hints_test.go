@@ -94,6 +94,8 @@ func (n *network) hear() {
 		}
 		switch {
 		case strings.HasSuffix(m.Kind, "_recovered"), m.Kind == "drill_passed":
+		case m.route == operator && strings.Contains(m.Message, "has stopped making backups"):
+			// The job is weekly from its first day on, and a step of a quarter leaves backups out.
 		case n.current == nil && slices.Contains([]string{"source_overdue", "request", "release"}, m.Kind):
 			// A step of a quarter leaves backups out, and many snapshots expire at once.
 		case n.current == nil && strings.Contains(m.Message, "bucket tax was emptied"): // by the shop's own work
