@@ -25,6 +25,8 @@ type View struct {
 	Self ident.PublicKey // the site's participant; zero if it has neither pass nor node
 	Rows []census.Row
 
+	HasNode bool // the site has a node of this network, which need not run
+
 	// Bootstrap has an address of each node that has answered. If it is empty, the list is the last that was saved.
 	Bootstrap []string
 
@@ -39,7 +41,7 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 	if err != nil {
 		return View{}, err
 	}
-	v := View{Self: k.Self}
+	v := View{Self: k.Self, HasNode: k.withNode}
 	if v.Self.IsZero() && k.withNode {
 		cert, _, _ := identity.ReadCertificate(s.Dir) // it only marks a row
 		v.Self = cert.Operator

@@ -1,6 +1,7 @@
 package networkcmd
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -13,54 +14,106 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/node/backupwatch"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
 	"holdfast/vault/replica/denial"
 )
 
+const hintOwnNode = "your own node cannot be reached; on its machine, run: holdfast node doctor"
+
+type statusCommand struct {
+	*cli.App
+	dir               string
+	verbose, exitCode bool
+	wait              time.Duration
+}
+
 func networkStatus(a *cli.App) *cobra.Command {
-	var dir string
-	var verbose bool
-	var wait time.Duration
+	s := statusCommand{App: a}
 	c := &cobra.Command{
-		Use: "status", Short: "show the participants, and whether their nodes can be reached", Args: cli.Exactly(0),
+		Use: "status", Short: "show the participants, whether their nodes can be reached, and their newest backups", Args: cli.Exactly(0),
 		Long: "Asks all nodes, and works without this machine's own. Reach, version and space are each node's own\n" +
-			"word. The command exits with 20 if no node answers, and then shows the list that it saw last.",
-		Example: "  holdfast network status\n  holdfast network status --verbose",
-		RunE: func(c *cobra.Command, _ []string) error {
-			if wait <= 0 {
-				return exit.Usagef("--timeout must be longer than 0")
-			}
-			s, err := speakerOf(c.Context(), dir)
-			if err != nil {
-				return err
-			}
-			v, err := s.Look(c.Context(), wait)
-			if err != nil {
-				return err
-			}
-			if a.JSON {
-				a.Emit(statusMessageOf(v))
-			} else {
-				printStatus(a, v.List.Name(), v.Rows, v.List.Majority(), verbose)
-			}
-			sayUnclaimed(a, v.List, v.Self)
-			if len(v.Bootstrap) == 0 {
-				return exit.WithHint(fmt.Errorf("no node of network %s answers, so this list may be out of date", v.List.Name()), exit.Network,
-					"check this machine's connection; if it has a node, see holdfast node status; "+
-						"if a node has a new address, paste its line into holdfast network mend")
-			}
-			if v.Entrance != "" {
-				a.Say("%s; %s", health.EntranceText(v.Entrance), health.HintHostName)
-			}
-			sayNext(a, v.Rows)
-			return nil
-		},
+			"word. The backups are those that this machine's node has seen. The command exits with 20 if no node\n" +
+			"answers, and then shows the list that it saw last.",
+		Example: "  holdfast network status\n  holdfast network status --exit-code",
+		RunE:    func(c *cobra.Command, _ []string) error { return s.run(c.Context()) },
 	}
-	thisnode.DirFlag(c, &dir)
-	c.Flags().BoolVarP(&verbose, "verbose", "v", false, "also show fingerprints, whole names and versions, and when each participant joined")
-	cli.SpanFlag(c, &wait, "timeout", site.Patience, "how long to wait for a node that does not answer")
+	thisnode.DirFlag(c, &s.dir)
+	c.Flags().BoolVarP(&s.verbose, "verbose", "v", false, "also show fingerprints, whole names and versions, and when each participant joined")
+	c.Flags().BoolVar(&s.exitCode, "exit-code", false, "exit with 8 if an operator cannot be reached, a backup is missing, or a margin is reduced")
+	cli.SpanFlag(c, &s.wait, "timeout", site.Patience, "how long to wait for a node that does not answer")
 	return c
+}
+
+// networkLook is all that the command has found.
+type networkLook struct {
+	site.View
+	backups *backupwatch.Report   // nil without a node that answers
+	verdict []backupwatch.Finding // never empty; what needs a person is first
+}
+
+// lookOf begins the verdict with the backups if they need a person, and otherwise with the operators.
+func lookOf(v site.View, backups *backupwatch.Report, found []backupwatch.Finding) networkLook {
+	c := censusOf(v.Rows)
+	reach := backupwatch.Finding{Text: c.verdict(), NeedsPerson: len(c.unreachable) > 0, Next: nextForOperators(v.Rows)}
+	if len(found) > 0 && found[0].NeedsPerson {
+		return networkLook{v, backups, append(found, reach)}
+	}
+	return networkLook{v, backups, append([]backupwatch.Finding{reach}, found...)}
+}
+
+func (s *statusCommand) look(ctx context.Context) (networkLook, error) {
+	here, err := speakerOf(ctx, s.dir)
+	if err != nil {
+		return networkLook{}, err
+	}
+	v, err := here.Look(ctx, s.wait)
+	if err != nil {
+		return networkLook{}, err
+	}
+	if !v.HasNode {
+		return lookOf(v, nil, nil), nil
+	}
+	backups, found := askBackups(ctx, here.Dir, s.wait)
+	return lookOf(v, backups, found), ctx.Err()
+}
+
+func (s *statusCommand) run(ctx context.Context) error {
+	if s.wait <= 0 {
+		return exit.Usagef("--timeout must be longer than 0")
+	}
+	l, err := s.look(ctx)
+	if err != nil {
+		return err
+	}
+	if s.JSON {
+		s.Emit(statusMessageOf(l))
+	} else {
+		printVerdict(s.App, l.List.Name(), l.verdict)
+		printParticipants(s.App, l.Rows, l.List.Majority(), s.verbose)
+		printBackups(s.App, l.backups)
+	}
+	sayUnclaimed(s.App, l.List, l.Self)
+	if len(l.Bootstrap) == 0 {
+		return exit.WithHint(fmt.Errorf("no node of network %s answers, so this list may be out of date", l.List.Name()), exit.Network,
+			"check this machine's connection; if it has a node, see holdfast node status; "+
+				"if a node has a new address, paste its line into holdfast network mend")
+	}
+	if l.Entrance != "" {
+		s.Say("%s; %s", health.EntranceText(l.Entrance), health.HintHostName)
+	}
+	if worst := l.verdict[0]; s.exitCode && worst.NeedsPerson {
+		return exit.WithHint(fmt.Errorf("the network needs attention: %s", worst.Text), exit.Attention, worst.Next)
+	}
+	said := ""
+	for _, f := range l.verdict {
+		if f.Next != "" && f.Next != said {
+			s.Say("%s", f.Next)
+			said = f.Next
+		}
+	}
+	return nil
 }
 
 // headcount counts the participants that are not removed.
@@ -105,27 +158,27 @@ func (c headcount) verdict() string {
 // fewOperators is the least number of which a vault can lose one and still take backups.
 const fewOperators = 4
 
-func sayNext(a *cli.App, rows []census.Row) {
+// nextForOperators returns the next step about the operators; empty if there is none.
+func nextForOperators(rows []census.Row) string {
 	c, operator := censusOf(rows), false
 	for _, r := range rows {
 		switch {
 		case !r.Self:
 		case r.State == network.Removed:
-			a.Say("this participant was removed; to store again, ask an operator for a new invitation")
-			return
+			return "this participant was removed; to store again, ask an operator for a new invitation"
 		case r.Operator && !r.Reachable():
-			a.Say("your own node cannot be reached; on its machine, run: holdfast node doctor")
-			return
+			return hintOwnNode
 		default:
 			operator = r.Votes()
 		}
 	}
 	switch {
 	case len(c.refused) > 0:
-		a.Say("ask each of these operators to run \"node doctor\" on its own machine")
+		return "ask each of these operators to run \"node doctor\" on its own machine"
 	case len(c.unreachable) > 0:
-		a.Say("ask each operator that cannot be reached to run \"node doctor\" on its own machine")
+		return "ask each operator that cannot be reached to run \"node doctor\" on its own machine"
 	case c.operators < fewOperators && operator:
-		a.Say("a vault should have %d operators or more; next: holdfast network invite NAME", fewOperators)
+		return fmt.Sprintf("a vault should have %d operators or more; next: holdfast network invite NAME", fewOperators)
 	}
+	return ""
 }

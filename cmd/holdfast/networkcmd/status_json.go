@@ -1,8 +1,8 @@
 package networkcmd
 
 import (
-	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/node/backupwatch"
 	"holdfast/p2p/network"
 )
 
@@ -15,6 +15,10 @@ type statusMessage struct {
 	Merchants    int               `json:"merchants"` // that are not removed
 	Majority     int               `json:"votes_needed"`
 	Participants []participantJSON `json:"participants"`
+
+	Verdict        []string            `json:"verdict"`           // in words, the worst first
+	NeedsAttention bool                `json:"needs_attention"`   // --exit-code fails
+	Backups        *backupwatch.Report `json:"backups,omitempty"` // absent unless this machine's node answers
 }
 
 func (statusMessage) MessageType() string { return "network_status" }
@@ -57,11 +61,15 @@ type nodeJSON struct {
 	Refusal string `json:"refusal,omitempty"` // the reason, if it counts as silent because it has refused
 }
 
-func statusMessageOf(v site.View) statusMessage {
+func statusMessageOf(v networkLook) statusMessage {
 	c := censusOf(v.Rows)
 	m := statusMessage{
 		Network: v.List.Name(), ID: v.List.ID().String(), Majority: v.List.Majority(),
 		Operators: c.operators, Reachable: c.operators - len(c.unreachable), Merchants: c.merchants,
+		NeedsAttention: v.verdict[0].NeedsPerson, Backups: v.backups,
+	}
+	for _, f := range v.verdict {
+		m.Verdict = append(m.Verdict, f.Text)
 	}
 	for _, r := range v.Rows {
 		p := participantJSON{

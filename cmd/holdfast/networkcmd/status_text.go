@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/version"
 	"holdfast/internal/visible"
+	"holdfast/node/backupwatch"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
 )
@@ -21,8 +22,21 @@ const (
 	inviterWidth = lineWidth - nameWidth - middleWidth - 2
 )
 
-func printStatus(a *cli.App, name string, rows []census.Row, majority int, verbose bool) {
-	printWrapped(a, "", fmt.Sprintf("network %s: %s", name, censusOf(rows).verdict()))
+// printVerdict puts as many findings on a line as fit, so that no line ends within one.
+func printVerdict(a *cli.App, name string, verdict []backupwatch.Finding) {
+	line := fmt.Sprintf("network %s: %s", name, verdict[0].Text)
+	for _, f := range verdict[1:] {
+		if joined := line + "; " + f.Text; prose.Columns(joined) <= lineWidth {
+			line = joined
+			continue
+		}
+		printWrapped(a, "", line)
+		line = f.Text
+	}
+	printWrapped(a, "", line)
+}
+
+func printParticipants(a *cli.App, rows []census.Row, majority int, verbose bool) {
 	a.Printf("\n")
 	printRow(a, "name", nodeColumns("reached", "version", "offered", "used"), "invited by")
 	for _, r := range rows {
@@ -60,12 +74,16 @@ func printWrapped(a *cli.App, indent, text string) {
 	}
 }
 
-// labelIn cuts a name, but never the fingerprint that tells it from a namesake; that goes before the mark.
 func labelIn(p network.Participant, mark string, columns int) string {
-	if p.Label != p.Name {
-		mark = " " + p.Fingerprint() + prose.Mark(mark != "", "*")
+	return fitLabel(p.Name, p.Label, p.Fingerprint(), mark, columns)
+}
+
+// fitLabel cuts a name, but never the fingerprint that tells it from a namesake; that goes before the mark.
+func fitLabel(name, label, fingerprint, mark string, columns int) string {
+	if label != name {
+		mark = " " + fingerprint + prose.Mark(mark != "", "*")
 	}
-	return strings.TrimRight(prose.Fit(p.Name, columns-len(mark)), " ") + mark
+	return strings.TrimRight(prose.Fit(name, columns-len(mark)), " ") + mark
 }
 
 func nodeColumns(reach, release, offered, used string) string {

@@ -5,14 +5,17 @@ package networkcmd
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/node"
+	"holdfast/node/backupwatch"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
+	"holdfast/placement/margin"
 )
 
 // Names and versions are others' words: none leaves its line or acts on the terminal.
@@ -22,14 +25,22 @@ func TestStatusFitsAndIsHarmless(t *testing.T) {
 		p := network.Participant{Key: key, Name: name, Label: name + " (" + key.Short() + ")", Operator: true, State: network.Current, InvitedBy: key}
 		nodes := []census.Node{{Reach: census.Relayed, Through: name, Version: name, Offered: 1023 << 30, Used: 1023 << 30, Leaving: true}, {Reach: census.Silent}}
 		a, out, _ := clitest.New()
-		printStatus(a, "high-street", []census.Row{{Participant: p, Self: true, Inviter: p, Voters: []network.Participant{p}, Asked: nodes}}, 3, true)
+		rows := []census.Row{{Participant: p, Self: true, Inviter: p, Voters: []network.Participant{p}, Asked: nodes}}
+		weak := &margin.Report{Margin: margin.Margin{BackupsStopAfter: 10, DataGoneAfter: 10}, Level: margin.Critical}
+		vault := backupwatch.Vault{ID: ident.SumDagCBOR(nil).String(), Known: true, LastBackup: time.Unix(0, 0), Margin: weak, Bytes: 1023 << 30}
+		backups := &backupwatch.Report{Time: time.Unix(47*3600, 0), Participants: []backupwatch.Participant{
+			{Name: p.Name, Label: p.Label, Fingerprint: key.Short(), State: backupwatch.Silent, Vaults: []backupwatch.Vault{vault, vault}},
+		}}
+		printVerdict(a, "high-street", lookOf(site.View{Rows: rows}, backups, backups.Findings()).verdict)
+		printParticipants(a, rows, 3, true)
+		printBackups(a, backups)
 		text := out.String()
 		for line := range strings.Lines(text) {
 			if prose.Columns(strings.TrimSuffix(line, "\n")) > 80 || strings.ContainsAny(line, "\x1b\r\u202e") {
 				t.Errorf("%q", line)
 			}
 		}
-		if row := strings.Split(text, "\n")[3]; strings.Count(row, key.Short()) != 2 || strings.Count(row, "1023 GiB") != 2 {
+		if row := strings.Split(strings.Split(text, "\n\n")[1], "\n")[1]; strings.Count(row, key.Short()) != 2 || strings.Count(row, "1023 GiB") != 2 {
 			t.Errorf("the row lacks a fingerprint or a size: %q", row)
 		}
 	}

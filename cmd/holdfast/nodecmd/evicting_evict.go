@@ -89,12 +89,13 @@ func (e *evictCommand) cancelAll(ctx context.Context) error {
 func (e *evictCommand) nextStep(ctx context.Context) error {
 	var ready []ident.CID
 	var past []evict.Outcome
+	rows := askVaultRows(ctx, e.dir)
 	for _, vault := range e.vaults {
 		shown, err := e.order(ctx, evict.Show, vault)
 		if err != nil {
 			return err
 		}
-		e.printFacts(vault, shown)
+		e.printFacts(vault, shown, rows)
 		switch isReady, err := e.isReady(shown); {
 		case err != nil:
 			return e.explain(err, vault)

@@ -8,6 +8,8 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/visible"
+	"holdfast/node/backupwatch"
 	"holdfast/node/evict"
 	"holdfast/placement/margin"
 )
@@ -25,6 +27,9 @@ type evictFactsMessage struct {
 
 	Before *margin.Margin `json:"margin_with,omitzero"`    // absent on a node that is no member
 	After  *margin.Margin `json:"margin_without,omitzero"` // once this node's shards are gone
+
+	Participant string `json:"participant,omitempty"`  // whose vault it is, in a closed network
+	Newest      string `json:"newest_vault,omitempty"` // of that participant, if that one has a newer backup
 }
 
 func (evictFactsMessage) MessageType() string { return "node_evict_facts" }
@@ -42,12 +47,17 @@ func (evictionMessage) MessageType() string { return "node_evict" }
 
 func dateText(t time.Time) string { return t.Local().Format(time.DateOnly) }
 
-func (e *evictCommand) printFacts(vault ident.CID, o evict.Outcome) {
-	f := o.Facts
+func (e *evictCommand) printFacts(vault ident.CID, o evict.Outcome, rows vaultRows) {
+	f, participant := o.Facts, ""
+	if owner := rows[vault.String()].Owner; owner != nil {
+		participant = owner.Label
+	}
+	newest, isOlder := rows.newestOf(vault.String())
 	if e.JSON {
 		e.Emit(evictFactsMessage{
 			Vault: vault.String(), Bytes: f.Stored, LastBackup: cli.TimeIfSet(f.LastBackup), Held: f.Held, Strict: f.Strict,
 			HeldUntil: cli.TimeIfSet(f.HeldUntil), Unread: f.Unread, Silent: prose.ListOf(f.Silent), Before: o.With, After: o.Without,
+			Participant: participant, Newest: newest.ID,
 		})
 		return
 	}
@@ -55,8 +65,15 @@ func (e *evictCommand) printFacts(vault ident.CID, o evict.Outcome) {
 		e.Printf("\n")
 	}
 	e.printRow("vault", vault.String())
+	if participant != "" {
+		e.printRow("owner", visible.Text(participant))
+	}
 	e.printRow("stored here", prose.FormatSize(f.Stored))
 	e.printRow("last backup", lastBackupText(f, o.Now))
+	if isOlder {
+		e.printRow("newer vault", backupwatch.ShortID(newest.ID)+" has a backup of "+dateText(newest.LastBackup))
+		e.printRow("", "only the owner knows whether that vault has this one's history")
+	}
 	e.printRow("holds", holdsText(f))
 	if o.With == nil {
 		e.printRow("margins", "unknown, since this node is no member; a member's node status shows them")

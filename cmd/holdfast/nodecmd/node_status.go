@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
 	"holdfast/node"
+	"holdfast/node/backupwatch"
 )
 
 func nodeStatus(a *cli.App) *cobra.Command {
@@ -125,6 +126,9 @@ func next(s node.Status) string {
 	if n := s.Unrecoverable(); n > 0 {
 		return prose.Plural(int(n), "segment") + " of its vaults cannot be rebuilt from the nodes that are up: " +
 			"if nodes are away, their operators must bring them back; if none is, tell the vault's owner that data is lost"
+	}
+	if slices.ContainsFunc(s.Backups.Rows(), func(r backupwatch.Row) bool { return r.State == backupwatch.Missed }) {
+		return "for the missed backup, see: holdfast network status"
 	}
 	return "nothing to do"
 }

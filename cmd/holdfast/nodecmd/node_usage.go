@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
 	"holdfast/node"
+	"holdfast/node/backupwatch"
 )
 
 func nodeUsage(a *cli.App) *cobra.Command {
@@ -39,7 +40,7 @@ func nodeUsage(a *cli.App) *cobra.Command {
 			if err := node.SaveUsage(c.Context(), dir); err != nil {
 				a.Warn("these are the figures that the node saved last: %v", err)
 			}
-			return a.Written(printUsage(a, reports, asCSV), "free some space, then run holdfast node usage again")
+			return a.Written(printUsage(a, reports, askVaultRows(c.Context(), dir), asCSV), "free some space, then run holdfast node usage again")
 		},
 	}
 	thisnode.DirFlag(c, &dir)
@@ -87,11 +88,14 @@ type usageMessage struct {
 	RepairSent     int64    `json:"repair_sent"`
 	AuditReceived  int64    `json:"audit_received"`
 	AuditSent      int64    `json:"audit_sent"`
+
+	LastBackup *cli.Time `json:"last_backup,omitzero"`   // or commit, as of now; only from a running member in a closed network
+	Newest     string    `json:"newest_vault,omitempty"` // of the same participant, if that one has a newer backup
 }
 
 func (usageMessage) MessageType() string { return "node_usage" }
 
-func usageLines(r node.UsageReport) []usageMessage {
+func usageLines(r node.UsageReport, vaults vaultRows) []usageMessage {
 	lines := make([]usageMessage, len(r.Rows))
 	for i, row := range r.Rows {
 		lines[i] = usageMessage{
@@ -102,12 +106,15 @@ func usageLines(r node.UsageReport) []usageMessage {
 		if row.Vault.Defined() {
 			lines[i].Vault = row.Vault.String()
 		}
+		newest, _ := vaults.newestOf(lines[i].Vault)
+		lines[i].Newest = newest.ID
+		lines[i].LastBackup = cli.TimeIfSet(vaults[lines[i].Vault].LastBackup)
 	}
 	return lines
 }
 
 // printUsage prints all months that can be read, and then fails if one cannot.
-func printUsage(a *cli.App, reports iter.Seq2[node.UsageReport, error], asCSV bool) (failed error) {
+func printUsage(a *cli.App, reports iter.Seq2[node.UsageReport, error], vaults vaultRows, asCSV bool) (failed error) {
 	rows := 0
 	a.Buffered(func() {
 		if asCSV {
@@ -115,7 +122,11 @@ func printUsage(a *cli.App, reports iter.Seq2[node.UsageReport, error], asCSV bo
 		}
 		for r, err := range reports {
 			failed = errors.Join(failed, err)
-			for i, line := range usageLines(r) {
+			lines := usageLines(r, vaults)
+			if !a.JSON && !asCSV {
+				vaults.olderBelowNewest(lines)
+			}
+			for i, line := range lines {
 				switch {
 				case a.JSON:
 					a.Emit(line)
@@ -158,8 +169,11 @@ func printUsageHeading(a *cli.App, r node.UsageReport, follows bool) {
 func printUsageRow(a *cli.App, m usageMessage) {
 	vault, size := "(others)", prose.FormatSize
 	if m.Vault != "" {
-		vault = ".." + m.Vault[len(m.Vault)-8:] // all IDs begin alike
+		vault = backupwatch.ShortID(m.Vault)
 	}
 	a.Printf(usageLayout, vault, prose.Fit(m.Label, labelWidth), size(m.Average), size(m.Peak), size(m.Received), size(m.Sent),
 		size(m.RepairReceived+m.RepairSent), size(m.AuditReceived+m.AuditSent))
+	if m.Newest != "" {
+		a.Printf("%11solder than %s; its last backup is of %s\n", "", backupwatch.ShortID(m.Newest), dateText(time.Time(*m.LastBackup)))
+	}
 }
