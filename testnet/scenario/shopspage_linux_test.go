@@ -11,7 +11,7 @@ const shopsPage = "five-shops.md"
 // everyOwner stands on the page for all shops that have a vault.
 const everyOwner = "each"
 
-// shopsParts returns the page's parts, which hold all of its commands.
+// shopsParts returns the page's parts, which hold all of its commands. The morning look follows the saving of the keys.
 func shopsParts(t *testing.T) (setUp, saveKeys, replace, recovery, comeback []prompt) {
 	t.Helper()
 	parts := map[string][]prompt{}
@@ -23,10 +23,11 @@ func shopsParts(t *testing.T) (setUp, saveKeys, replace, recovery, comeback []pr
 	}
 	setUp, replace, recovery = parts["Set up"], parts["A sixth shop replaces one that leaves"], parts["The founder's machine is destroyed"]
 	saveKeys, comeback = parts["Save each node's keys"], parts["The bakery comes back"]
-	if len(parts) != 5 || min(len(setUp), len(saveKeys), len(replace), len(recovery), len(comeback)) == 0 {
+	morning := parts["Look each morning"]
+	if len(parts) != 6 || min(len(setUp), len(saveKeys), len(morning), len(replace), len(recovery), len(comeback)) == 0 {
 		t.Fatalf("%s has other parts than the scenario types: %v", shopsPage, parts)
 	}
-	return setUp, saveKeys, replace, recovery, comeback
+	return setUp, append(saveKeys, morning...), replace, recovery, comeback
 }
 
 func TestFiveShopsNeedFifteenCommands(t *testing.T) {
