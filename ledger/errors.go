@@ -106,7 +106,7 @@ var (
 	// ErrClockDoubt says that a member does not trust its own clock: all is locked.
 	ErrClockDoubt = errkind.New(errkind.Forbidden, "the clock is in doubt")
 	// ErrTooLate says that a release cannot be taken back any more.
-	ErrTooLate = errkind.New(errkind.Forbidden, "too late to take the release back")
+	ErrTooLate = errkind.New(errkind.Forbidden, "too late to undo the deletion")
 	// ErrClosing says that an entry refers to a segment that is being released. It
 	// comes in a *SegmentsError.
 	ErrClosing = errors.New("a segment that the entry refers to is being released")

@@ -33,7 +33,7 @@ func (r Rights) CanWriteBuckets() bool { return r == Full || r == Gateway }
 // SPEC: The right gateway needs a charter of version 2.
 func (r Rights) ValidUnder(ch Charter) error {
 	if r == Gateway && !ch.Upgraded() {
-		return fmt.Errorf("%w: the right gateway needs version 2 of the charter", ErrKind)
+		return fmt.Errorf("%w: the right gateway needs version 2 of the rules", ErrKind)
 	}
 	return nil
 }

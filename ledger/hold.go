@@ -79,7 +79,7 @@ type HoldView interface {
 // SPEC: Entries of kind hold need a charter of version 2.
 func readHold(ch Charter, body []byte) error {
 	if !ch.Upgraded() {
-		return fmt.Errorf("%w: holds need version 2 of the charter", ErrKind)
+		return fmt.Errorf("%w: holds need version 2 of the rules", ErrKind)
 	}
 	return parse(labelBody, body, MaxSmall, new(holdBody))
 }
@@ -89,7 +89,7 @@ func readHold(ch Charter, body []byte) error {
 // SPEC: A strict hold ends at most strict seconds ahead of the member's clock
 func CheckHoldDate(ch Charter, h Hold, now time.Time) error {
 	if h.Strict && (ch.StrictHolds == 0 || Time(h.Until).After(now.Add(seconds(ch.StrictHolds)+ClockSkew))) {
-		return fmt.Errorf("%w: the charter allows strict holds of at most %d days", ErrSetting, ch.StrictHolds/(24*3600))
+		return fmt.Errorf("%w: the rules allow strict holds of at most %d days", ErrSetting, ch.StrictHolds/(24*3600))
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func (c Case) Judge(f Facts, now time.Time) (CaseState, string) {
 	r := c.request
 	switch {
 	case len(c.Undone) > 0:
-		return StateUndone, "one of its releases was undone"
+		return StateUndone, "one of its deletions was undone"
 	case r.Charter != f.Charter.CID():
 		return StateVoid, "another charter is in force"
 	case f.Revoked:
@@ -116,7 +116,7 @@ func (c Case) progress(f Facts, override bool, now time.Time) (CaseState, string
 func (c Case) targets(f Facts, now time.Time) (CaseState, string) {
 	t := f.Terms
 	if c.request.Kind == RequestExpiry && t.Expiry == (Expiry{}) {
-		return StateRetained, "the charter does not allow routine expiry"
+		return StateRetained, "the rules do not allow routine expiry"
 	}
 	targets := f.Targets()
 	if len(targets) != len(c.request.Targets) {

@@ -25,7 +25,7 @@ func CheckAsker(v GrantView, r Request, now time.Time) error {
 	case r.By == ch.Owner:
 		return nil
 	case r.Kind == RequestCharter:
-		return fmt.Errorf("%w: only the owner can request a charter change", ErrForbidden)
+		return fmt.Errorf("%w: only the owner can request a change of the rules", ErrForbidden)
 	case len(ch.Guardians) == 0 && r.Kind != RequestExpiry:
 		return fmt.Errorf("%w: without guardians only the owner can make a request", ErrForbidden)
 	}

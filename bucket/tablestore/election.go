@@ -122,7 +122,7 @@ func (ms manifests) readLane(ctx context.Context, commits []Commit, t Terms) (la
 			continue
 		}
 		if l.head = (head{c, m}); c.Released {
-			l.unusable = fmt.Errorf("%w: commit %.8s was released; see whether that can be undone with: holdfast trash", ErrUnusable, c.Entry.Hex())
+			l.unusable = fmt.Errorf("%w: commit %.8s was deleted; see whether that can be undone with: holdfast trash", ErrUnusable, c.Entry.Hex())
 		}
 		break
 	}

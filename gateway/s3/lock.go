@@ -72,9 +72,9 @@ func (c *call) checkNewLock(l bucket.Lock, otherwise bucket.Retention) error {
 	}
 	switch limit := c.config.ComplianceLimit(); {
 	case limit <= 0:
-		return invalidRequest("This vault's charter allows no strict holds, so operators would not enforce compliance mode. Use governance mode, or " + raiseLimit)
+		return invalidRequest("This vault's rules allow no strict holds, so operators would not enforce compliance mode. Use governance mode, or " + raiseLimit)
 	case l.Until.After(now.Add(limit)):
-		return invalidRequest("A retention in compliance mode may last until %s at most, since this vault's charter limits strict holds. Choose an earlier date, or "+raiseLimit,
+		return invalidRequest("A retention in compliance mode may last until %s at most, since this vault's rules limit strict holds. Choose an earlier date, or "+raiseLimit,
 			now.Add(limit).Format(time.RFC3339))
 	}
 	return nil

@@ -39,7 +39,7 @@ var (
 // Only the command tells these apart.
 var (
 	NodeRuns    = Kind{11, "the node is running"}
-	WrongPhrase = Kind{12, "wrong phrase, passphrase or share"}
+	WrongPhrase = Kind{12, "wrong recovery words, passphrase or share"}
 	Outsider    = Kind{13, "not a participant of the network"}
 	Forbidden   = Kind{14, "the vault's rules forbid that"}
 	NodeFull    = Kind{15, "one node is full"}

@@ -9,8 +9,7 @@ import (
 	"holdfast/ledger"
 )
 
-// Until returns when this node stops taking a vault's shards; zero for never. It counts the end of a notice of
-// eviction, since that is the only warning that clients before 1.4 understand.
+// Until returns when this node stops taking a vault's shards; zero for never. It counts the end of a notice of eviction.
 func (o *Policy) Until(vault ident.CID) time.Time {
 	if o == nil {
 		return time.Time{}

@@ -12,7 +12,7 @@ import (
 // This file opens a vault with shares where no charter that names their guardians is intact.
 
 // ErrRivalSecrets says that guardians' key files open several root secrets, and no charter says which is the vault's.
-var ErrRivalSecrets = errors.New("the vault's first charter is lost, and the guardians' key files open more than one secret on these disks: one of them is forged")
+var ErrRivalSecrets = errors.New("the vault's first rules are lost, and the guardians' key files open more than one secret on these disks: one of them is forged")
 
 // salvage is unlock with the secret and the envelopes that are left of damaged charters.
 func salvage(ctx context.Context, cfg Config, sealed [][]byte, vaults []ident.CID, known map[ident.CID]charters) (opened, guessed []unlocked) {

@@ -20,7 +20,7 @@ var (
 	ErrNoVault = errors.New("these disks hold nothing of the vault")
 	// ErrNoCharter says that there are shards, but no copy of the charter, from which the keys follow.
 	ErrNoCharter = error(prose.TermsError{
-		Network: "no readable copy of the vault's charter is on these disks, and nothing can be decrypted without it",
+		Network: "no readable copy of the vault's rules is on these disks, and nothing can be decrypted without it",
 		Disks:   "no readable copy of the vault's rules is on these disks, and nothing can be decrypted without it",
 	})
 )
@@ -129,7 +129,7 @@ func secretOf(cfg Config, c charters) (seal.Entropy, error) {
 		return guardian.Recover(c.signed, cfg.Shares)
 	}
 	if cfg.Entropy.OwnerKey().Public() != c.chain.First().Owner {
-		return seal.Entropy{}, fmt.Errorf("%w: they open no vault whose charter is on these disks", lookup.ErrWrongWords)
+		return seal.Entropy{}, fmt.Errorf("%w: they open no vault whose rules are on these disks", lookup.ErrWrongWords)
 	}
 	return cfg.Entropy, nil
 }

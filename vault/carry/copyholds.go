@@ -27,7 +27,7 @@ func (c *Copy) passHolds(ctx context.Context, pairs []pair) error {
 	name := c.to.Replica.Name()
 	switch _, err := c.to.Hold(ctx, wanted); {
 	case errors.Is(err, vault.ErrNoHolds):
-		c.to.Replica.Warn("copies of held snapshots are not held in vault %s, which has a charter of version 1; "+
+		c.to.Replica.Warn("copies of held snapshots are not held in vault %s, which has rules of version 1; "+
 			"upgrade it, then repeat the copy: holdfast vault change --upgrade --vault %s --phrase-file KIT", name, name)
 	case err != nil:
 		return err

@@ -320,7 +320,7 @@ func (f Filter) explainTime(err error) error {
 func (cat *Catalog) missing(ref string) error {
 	for entry, requests := range cat.Releases.Forgotten {
 		if strings.HasPrefix(entry.Hex(), strings.ToLower(ref)) {
-			return fmt.Errorf("%w: %s was released by request %.8s; holdfast trash list says whether it can be brought back", ErrNoSnapshot, ref, requests[0].Hex())
+			return fmt.Errorf("%w: %s was deleted by request %.8s; holdfast trash list says whether it can be brought back", ErrNoSnapshot, ref, requests[0].Hex())
 		}
 	}
 	return poll.Absent("snapshot "+ref, fmt.Errorf("%w: %s", ErrNoSnapshot, ref), cat.Doubt())

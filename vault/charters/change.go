@@ -102,7 +102,7 @@ func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Chang
 		return Changed{}, err
 	}
 	if err := chg.checkNamed(ctx, e, c); err != nil {
-		return Changed{}, fmt.Errorf("change charter: %w", err)
+		return Changed{}, fmt.Errorf("change the rules: %w", err)
 	}
 	out, err := change(ctx, e, c)
 	if errors.Is(err, errOtherSuccessor) {
@@ -110,7 +110,7 @@ func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Chang
 	}
 	out.Charter = chg.Charter()
 	if err != nil {
-		return out, fmt.Errorf("change charter: %w", err)
+		return out, fmt.Errorf("change the rules: %w", err)
 	}
 	return out, nil
 }

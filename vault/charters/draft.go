@@ -351,7 +351,7 @@ func (chg *Changer) asked(ctx context.Context, c Change, want ledger.Charter) (P
 		return p, p.waiting.Check()
 	}
 	if request.Defined() {
-		return Planned{}, fmt.Errorf("%w: %.8s is not a request to change the current charter", ledger.ErrUnknownRequest, request.Hex())
+		return Planned{}, fmt.Errorf("%w: %.8s is not a request to change the current rules", ledger.ErrUnknownRequest, request.Hex())
 	}
 	return Planned{}, nil
 }

@@ -23,7 +23,7 @@ var ErrBeyondRescue = errkind.New(errkind.Forbidden, "this vault no longer accep
 
 // errOtherSuccessor says that an older successor came into force in place of a rescue. It may name
 // vote keys that are lost, so the change starts again under it.
-var errOtherSuccessor = errors.New("a different charter change has taken effect")
+var errOtherSuccessor = errors.New("a different change of the rules has taken effect")
 
 // Rescue says how a change goes on whose ordinary way is closed, because too many members
 // have lost their votes. The zero value is for a change that is none.

@@ -21,7 +21,7 @@ var (
 	// ErrOldProgram says that nodes could not read a vault's charter.
 	ErrOldProgram = errors.New("some nodes run a holdfast that is too old")
 	// ErrVersionOne says that a setting does not exist in a charter of version 1.
-	ErrVersionOne = errors.New("strict holds and guarded membership need a charter of version 2")
+	ErrVersionOne = errors.New("strict holds and guarded membership need rules of version 2")
 	// ErrNoApprovers says that guarded membership is asked for in a vault without guardians.
 	ErrNoApprovers = errors.New("guarded membership needs guardians")
 )
@@ -140,5 +140,5 @@ func checkNodesRead(version int64, nodes []p2p.Node) error {
 	if len(old) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w for a charter of version %d: %s", ErrOldProgram, version, strings.Join(old, ", "))
+	return fmt.Errorf("%w for rules of version %d: %s", ErrOldProgram, version, strings.Join(old, ", "))
 }

@@ -26,7 +26,7 @@ func (reg *Registry) closeLane(ctx context.Context, e seal.Entropy, device ident
 	}
 	open, err := reg.requests.OpenCases(ctx)
 	if err == nil && len(open) > 0 {
-		err = fmt.Errorf("%d requests are open, and the next charter would cancel them", len(open))
+		err = fmt.Errorf("%d requests are open, and a change of the rules would cancel them", len(open))
 	}
 	if err == nil {
 		_, err = reg.charters.Change(ctx, e, charters.Change{Thaw: true}) // a renewal could be refused by one member that claims a loss

@@ -250,7 +250,7 @@ func (rep *Replica) pending(signed ident.Signed, lane ident.PublicKey) (ledger.E
 	}
 	void := e.Charter != rep.charter.CID() // it is above the start of the charter in force
 	if void && lane != rep.charter.Owner {
-		rep.Warn("the charter has changed since an interrupted run; its data is sent again")
+		rep.Warn("the rules have changed since an interrupted run; its data is sent again")
 	}
 	return e, !void
 }

@@ -226,9 +226,9 @@ func (rep *Replica) cutVoid(ctx context.Context, lane ident.PublicKey) error {
 	}
 	// Members vote only on top of a final entry, so at most the last one was not final.
 	if void := len(links) - keep; void > 1 {
-		rep.Warn("a change of the charter made %d entries of lane %s void, although some were final. Too many members broke the rules, and the recovery words may be stolen. Move to a new vault with holdfast vault move, and back up again", void, lane.Short())
+		rep.Warn("a change of the rules made %d entries of lane %s void, although some were final. Too many members broke the rules, and the recovery words may be stolen. Move to a new vault with holdfast vault move, and back up again", void, lane.Short())
 	} else {
-		rep.Warn("%d entries of lane %s were certified but never became final; a change of the charter made them void", void, lane.Short())
+		rep.Warn("%d entries of lane %s were certified but never became final; a change of the rules made them void", void, lane.Short())
 	}
 	return rep.cut(ctx, lane, int64(keep))
 }

@@ -185,7 +185,7 @@ func (rep *Replica) tell(ctx context.Context, members []ledger.Member, link ledg
 		return struct{}{}, rep.hand(ctx, m, link)
 	}) {
 		if a.Err != nil {
-			rep.Options.Log.Debug("a member has not switched to the new charter yet", "member", a.Member.Name, "error", a.Err)
+			rep.Options.Log.Debug("a member has not switched to the new rules yet", "member", a.Member.Name, "error", a.Err)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	}
 	done, err := rep.completeCharter(ctx)
 	if err != nil {
-		rep.Warn("a change of the charter is under way and could not be completed: %v", err)
+		rep.Warn("a change of the rules is under way and could not be completed: %v", err)
 	}
 	if done {
 		return rep.Sync(ctx)

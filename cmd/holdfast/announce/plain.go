@@ -16,7 +16,6 @@ func Plain(text string) string {
 	}
 	return strings.NewReplacer(
 		"every device with", "every machine with",
-		"its release was undone", "its deletion was undone",
 		"holdfast release undo", "holdfast trash undo",
 	).Replace(text)
 }

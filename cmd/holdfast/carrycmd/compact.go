@@ -173,7 +173,7 @@ func printPendingSpace(a *cli.App, p compact.Pending) {
 	case a.JSON:
 		a.Emit(compactPendingMessage{Bytes: p.Bytes, TrashUntil: cli.TimeIfSet(p.Until)})
 	case p.Until.IsZero():
-		a.Printf("later   %s of deleted snapshots are not released yet; --apply releases them, or else the next deletion\n", prose.FormatSize(p.Bytes))
+		a.Printf("later   %s of deleted snapshots are not freed yet; --apply frees them, or else the next deletion\n", prose.FormatSize(p.Bytes))
 	default:
 		a.PrintHint("later   snapshots in the trash keep old %s until %s; run holdfast compact --apply again after that", a.OutTerms("segments", "data"), typed.FormatTime(p.Until))
 	}

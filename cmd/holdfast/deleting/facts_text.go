@@ -231,7 +231,7 @@ func ruleName(r visit.Rule) string {
 		visit.RuleCooling: "cooling-off", visit.RuleTrash: "time in the trash", visit.RuleExpiryAfter: "routine expiry",
 		visit.RuleExpiryNewer: "newer snapshots that expiry needs", visit.RuleStrictHolds: "longest strict hold",
 		visit.RuleThreshold: "guardians who must approve", visit.RuleOperators: "operators that may hold data",
-		visit.RuleCodeK: "shards that a restore needs", visit.RuleCodeN: "shards stored", visit.RuleVersion: "version of the charter",
+		visit.RuleCodeK: "shards that a restore needs", visit.RuleCodeN: "shards stored", visit.RuleVersion: "version of the rules",
 		visit.RuleGuarded: "guarded membership", visit.RuleRecovery: "recovery by guardians", visit.RuleHolders: "other operators",
 		visit.RuleShares: "guardians' shares", visit.RuleEncryption: "key for new data",
 		visit.RuleKeepMonthly: "months of the long past", visit.RuleKeepYearly: "years of the long past",

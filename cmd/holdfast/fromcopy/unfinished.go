@@ -43,7 +43,7 @@ func (u Unfinished) LacksNewest() bool { return len(u.Awaited) > 0 }
 func (u Unfinished) Print(a *cli.App, place string) {
 	if len(u.InDoubt) > 0 {
 		a.Warn("the newest backups may be missing: the note that says whether the first upload to this copy has finished is absent or damaged; " +
-			"release 1.4.0 and earlier leave no such note in a finished copy")
+			"an old copy can be complete without it")
 		nameEarlier(a, u.InDoubt)
 	}
 	if !u.LacksNewest() {

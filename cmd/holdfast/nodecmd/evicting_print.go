@@ -190,7 +190,7 @@ func (e *evictCommand) printStage(o evict.Outcome) {
 	}
 	e.PrintSentence(stageText(r, o.Now))
 	if len(o.Untold) > 0 && r.Stands() {
-		e.Warn("not told yet: %s; the node keeps trying, but members before version 1.4 cannot be told, so tell them yourself", prose.Some(o.Untold))
+		e.Warn("not told yet: %s; the node keeps trying, but tell them yourself too", prose.Some(o.Untold))
 	}
 }
 

@@ -294,7 +294,7 @@ func workText(t offsite.Tally) string {
 	for _, part := range []struct {
 		verb, noun string
 		n          int64
-	}{{"renewed", "lock", t.Renewed}, {"deleted", "released object", t.Deleted}, {"verified", "object", t.Sampled}} {
+	}{{"renewed", "lock", t.Renewed}, {"deleted", "unneeded object", t.Deleted}, {"verified", "object", t.Sampled}} {
 		text += prose.Mark(part.n > 0, ", "+part.verb+" "+prose.Plural(int(part.n), part.noun))
 	}
 	return text

@@ -44,10 +44,10 @@ func (d *deadDisks) printFindings() {
 	}
 	switch {
 	case f.Members == 0:
-		d.Warn("%s", d.ErrTerms("no copy of the first charter is intact: the keys come from a damaged or later one, and no certificate can be verified",
+		d.Warn("%s", d.ErrTerms("no copy of the first rules is intact: the keys come from a damaged or later one, and no certificate can be verified",
 			"no copy of the vault's first rules is intact, so it cannot be verified which backups were finished"))
 	case f.BrokenChain:
-		d.Warn("%s", d.ErrTerms("a change of the charter cannot be verified from these disks, nor can the certificates after it",
+		d.Warn("%s", d.ErrTerms("a change of the rules cannot be verified from these disks, nor can the certificates after it",
 			"a change of the vault's rules cannot be verified from these disks, nor which backups were finished after it"))
 	}
 	if f.Unvouched {

@@ -16,9 +16,9 @@ import (
 
 func holdObjectsCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "objects", Short: "protect the objects of earlier releases from routine expiry", Args: cli.Exactly(0),
-		Long: "Releases before 0.4.0 stored all objects of one name as versions of each other. This gives them a\n" +
-			"hold of 100 years, as every command does that writes on a device with full rights.",
+		Use: "objects", Short: "protect objects that share a name from routine expiry", Args: cli.Exactly(0),
+		Long: "Old objects of one name can count as versions of each other, so that routine expiry deletes them. This gives\n" +
+			"them a hold of 100 years, as every command does that writes on a device with full rights.",
 		Example: "  holdfast hold objects",
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.OpenToAdd(c.Context())

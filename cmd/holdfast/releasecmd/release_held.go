@@ -17,7 +17,7 @@ func printUnfinished(a *cli.App, list []devices.Unfinished) {
 		a.Printf("held back: the data of entry %.8s of device %s, which was begun %s and never finished (%d members have voted for it)\n",
 			u.Entry.Hex(), u.Name, since, u.Members)
 		if u.Revoked {
-			a.Say("the device is revoked; a new charter cancels the entry: holdfast vault change --renew --phrase-file FILE")
+			a.Say("the device is revoked; a change of the rules cancels the entry: holdfast vault change --renew --phrase-file FILE")
 			continue
 		}
 		a.Say("the next backup of that machine resolves this; if the machine is gone: holdfast vault device revoke %s --phrase-file FILE", prose.Short(u.Device.String()))

@@ -35,7 +35,7 @@ func releaseRun(a *cli.App) *cobra.Command {
 					return err
 				}
 				if k.PartlyUndone {
-					return exit.WithHint(fmt.Errorf("request %.8s is partly undone and releases nothing more", k.ID()), exit.Forbidden,
+					return exit.WithHint(fmt.Errorf("request %.8s is partly undone and deletes nothing more", k.ID()), exit.Forbidden,
 						"see what is still deleted: holdfast release show "+k.ID()[:8])
 				}
 				if !k.State.Open() && k.State != ledger.StateCertified {

@@ -19,7 +19,7 @@ func warnOfNoEffect(a *cli.App, c *cobra.Command, rules map[string][]cli.NoEffec
 }
 
 // exceptInUnits returns rules that spare installed timers and services, which are known by a flag that they pass.
-// Release 1.3.0 has written flags without effect into them, and each start would warn.
+// An old unit can have flags without effect, and each start would warn.
 func exceptInUnits(rules []cli.NoEffect, unitFlag string) []cli.NoEffect {
 	spared := slices.Clone(rules)
 	for i := range spared {

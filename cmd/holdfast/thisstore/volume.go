@@ -92,7 +92,7 @@ func (f Folders) ApplyForChurn(ctx context.Context, a *cli.App) error {
 	return atomicfile.WriteOwned(uploadsMark(s.Home), nil, 0o600)
 }
 
-// EndsUploads reports whether the store of a home was made with the promise to end abandoned uploads. Those of 1.1.0 were not.
+// EndsUploads reports whether the store of a home was made with the promise to end abandoned uploads.
 func EndsUploads(h local.Home) bool {
 	_, err := os.Lstat(uploadsMark(h.Dir))
 	return err == nil

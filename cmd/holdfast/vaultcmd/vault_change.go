@@ -272,7 +272,7 @@ func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, chang
 		out.Unusable = unusable.Operators
 	}
 	if ledger.Upgrades(before, s.Replica.Charter()) {
-		a.Say("the charter is upgraded to version %d: every device, watcher and guardian of this vault now needs a current holdfast, "+
+		a.Say("the rules are upgraded to version %d: every device, watcher and guardian of this vault now needs a current holdfast, "+
 			"and its nodes cannot go back to an older one", s.Replica.Charter().V)
 	}
 	err = versionHint(err)

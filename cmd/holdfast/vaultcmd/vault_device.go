@@ -261,7 +261,7 @@ func printRevoked(a *cli.App, r devices.Revoked, voided []voidedJSON) {
 		a.Say("its unfinished backup is cancelled, and no longer blocks deletions")
 	}
 	if len(r.Unfinished) > 0 {
-		a.Warn("its unfinished backup blocks the deletion of data until the next charter (%v); next: holdfast vault change --renew --phrase-file FILE", r.Why)
+		a.Warn("its unfinished backup blocks the deletion of data until the rules change (%v); next: holdfast vault change --renew --phrase-file FILE", r.Why)
 	}
 	if r.Rotated {
 		a.Say("new data is encrypted with a key that this device does not have; it may have kept copies of older data")

@@ -61,7 +61,7 @@ func ShowFollowing(a *cli.App, plan follow.Plan) {
 	case plan.Has(follow.NeedsGuardians, follow.NeedsOperator, follow.Unusable, follow.Unconfirmed):
 		a.Printf("nothing that is due can be changed now\n")
 	default:
-		a.Printf("nothing is due; the charter stays as it is\n")
+		a.Printf("nothing is due; the rules stay as they are\n")
 		a.Say("if an operator is gone for good, the others run: holdfast network remove NAME")
 	}
 	for _, s := range plan.Steps {

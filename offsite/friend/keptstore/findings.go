@@ -10,7 +10,7 @@ import (
 	"holdfast/store/backupdir"
 )
 
-// This file records which files were found damaged or missing. It has a bucket of its own, which release 1.2 ignores.
+// This file records which files were found damaged or missing. It has a bucket of its own.
 // A damaged file's mark names its arrival, so it does not pass to a later file at the same path.
 
 var (

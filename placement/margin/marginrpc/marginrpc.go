@@ -18,7 +18,7 @@ import (
 	"holdfast/placement/margin"
 )
 
-// Protocol is served by every node from version 1.4.
+// Protocol is served by every node.
 const Protocol = "margin/1"
 
 const (

@@ -177,7 +177,7 @@ func settle(r *releases.Set, k *Case, certified []ident.CID) {
 		}
 		k.Segments += c.Segments
 		if c.TakenBack() {
-			k.State, k.Why = ledger.StateUndone, "its release was undone"
+			k.State, k.Why = ledger.StateUndone, "its deletion was undone"
 			continue
 		}
 		k.Releases = append(k.Releases, id)

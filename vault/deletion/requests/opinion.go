@@ -22,7 +22,7 @@ var (
 	// ErrShortID says that a prefix may have meant a request that members no longer show.
 	ErrShortID = errkind.New(errkind.Invalid, "this vault has too many past requests to approve one by a short ID")
 	// ErrNothingReleased says that there is nothing to take back.
-	ErrNothingReleased = errors.New("nothing was released")
+	ErrNothingReleased = errors.New("nothing was deleted")
 	// ErrCarriedOut says that a veto came after the release.
 	ErrCarriedOut = errors.New("the snapshots were already deleted, and a veto does not bring them back")
 	// ErrNoSay says that a key is none that is asked about a request.
@@ -181,7 +181,7 @@ func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (in
 // undoCase is Undo at the pace of the slowest member.
 func undoCase(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckUndoer(c, key.Public(), c.Now()); err != nil {
-		return 0, fmt.Errorf("undo a release: %w: %w", ErrNoSay, err)
+		return 0, fmt.Errorf("undo a deletion: %w: %w", ErrNoSay, err)
 	}
 	standing := undoOrder(k)
 	if len(standing) == 0 {
@@ -204,7 +204,7 @@ func undoCase(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey)
 	}
 	switch others := k.alsoDeletedBy(); {
 	case failed != nil && done > 0:
-		return done, fmt.Errorf("only %d of %d releases were undone: %w", done, len(standing), failed)
+		return done, fmt.Errorf("only %d of %d deletions were undone: %w", done, len(standing), failed)
 	case failed == nil && len(others) > 0:
 		return done, fmt.Errorf("request %.8s is undone, but snapshots that it names are still deleted; also undo request %s", k.ID(), strings.Join(others, ", "))
 	}

@@ -19,7 +19,7 @@ import (
 
 // ErrNeedsOwner says that only the owner may ask: in a vault without guardians nobody
 // else is asked before something goes early.
-var ErrNeedsOwner = errors.New("without guardians only the owner can request a release")
+var ErrNeedsOwner = errors.New("without guardians only the owner can request a deletion")
 
 // ErrHeld says that a snapshot cannot be deleted before its strict hold ends.
 var ErrHeld = errors.New("has a strict hold")
@@ -84,7 +84,7 @@ func (desk *Desk) askInParts(ctx context.Context, kind ledger.RequestKind, all [
 	for targets := range slices.Chunk(all, ledger.MaxTargets) {
 		one, err := desk.ask(ctx, kind, targets, reason, owner)
 		if err != nil {
-			return out, fmt.Errorf("ask for a release: %w", err)
+			return out, fmt.Errorf("request a deletion: %w", err)
 		}
 		out = append(out, one)
 	}
