@@ -131,6 +131,8 @@ func ParseKeyFile(p []byte, at Address) (Credentials, error) {
 		keys = keysIn(withB2Names(all))
 	}
 	switch {
+	case len(keys) == 0 && isBrokenJSON(text):
+		return Credentials{}, fmt.Errorf("%w: the file is not valid JSON; look for a comma before a closing bracket, or a missing quote", ErrNoCredentials)
 	case len(keys) == 0:
 		return Credentials{}, fmt.Errorf("%w: it needs the lines %s=... and %s=..., or a console's CSV or JSON", ErrNoCredentials, EnvAccessKey, EnvSecretKey)
 	case len(keys) > 1:

@@ -80,6 +80,15 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 	}
 }
 
+func TestBrokenJSONIsNamed(t *testing.T) {
+	for _, text := range []string{`{"accessKey":"a","secretKey":"s3cr3t",}`, `{"accessKey":"a,"secretKey":"s3cr3t"}`} {
+		_, err := remote.ParseKeyFile([]byte(text), remote.Address{})
+		if err == nil || !strings.Contains(err.Error(), "not valid JSON") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
 // What is accepted is kept, and later runs read it back as it was.
 func FuzzKeyFile(f *testing.F) {
 	for text := range maps.Values(keyFiles) {

@@ -24,6 +24,10 @@ func recordsOf(text string) []record {
 	return lineRecords(text)
 }
 
+func isBrokenJSON(text string) bool {
+	return strings.HasPrefix(strings.TrimSpace(text), "{") && !json.Valid([]byte(text))
+}
+
 // jsonRecords returns the texts of each object of valid JSON, at any depth.
 func jsonRecords(d *json.Decoder) (all []record) {
 	type level struct {

@@ -27,3 +27,29 @@ func TestNamesOfTheFirstLookAtABucketFillUpTheCount(t *testing.T) {
 	p.age(3)
 	p.harm(func() { p.encrypt("", p.below("")...) })
 }
+
+// sell gives each of twelve databases new content of some size.
+func sell(p *place, size int64) {
+	p.write("till-*.db", 12, size)
+	for _, it := range p.below("") {
+		it.Sound = true
+		p.items[it.Name] = it
+	}
+}
+
+func TestBusyDatabasesAreNoLossUntilTheyAreEncryptedOrEmptied(t *testing.T) {
+	for name, harm := range map[string]func(*place){
+		"encrypted": func(p *place) { p.encrypt("", p.below("")...) },
+		"emptied":   func(p *place) { sell(p, 400_000) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPlace(t, false, 1)
+			for range 5 {
+				sell(p, 1_000_000)
+				p.pass(day)
+			}
+			p.age(30)
+			p.harm(func() { harm(p) })
+		})
+	}
+}

@@ -15,6 +15,7 @@ type Item struct {
 	Size     int64
 	Modified time.Time // zero if it is not known
 	Pin      bool
+	Sound    bool // it is a database whose format is intact, so no one has encrypted it
 	// Due tells when a lifecycle rule removes it, if one does. It may be nil, and is called only for the sample.
 	Due func() (at time.Time, expires bool)
 }
@@ -209,6 +210,7 @@ func (l *Look) replace(old *member, it Item) *member {
 	next := *old
 	next.Old = false
 	l.guarded[&next] = l.guarded[old]
+	old.edited = it.Sound && !shrinks(old.Size, it.Size)
 	if it.Size*shrinkage < old.Size {
 		l.leave(old, cut)
 	} else {

@@ -136,15 +136,18 @@ func (l *Look) classify(m *member) state {
 	switch {
 	case m.Chance == 0:
 		return dropped
-	case l.hasSettledName(m) && m.Fate == overwritten && !l.hasSettledContent(m) && 4*l.sizeNow(m) < 3*m.Size:
+	case l.hasSettledName(m) && m.Fate == overwritten && !l.hasSettledContent(m) && shrinks(m.Size, l.sizeNow(m)):
 		return shrinking
-	case !l.hasSettledName(m), m.Fate == overwritten && !l.hasSettledContent(m):
+	case m.edited, !l.hasSettledName(m), m.Fate == overwritten && !l.hasSettledContent(m):
 		return young
 	case l.isRoutine(m, m.age()):
 		return routine
 	}
 	return missing
 }
+
+// shrinks reports whether more than a quarter of a size has gone.
+func shrinks(from, to int64) bool { return 4*to < 3*from }
 
 func (l *Look) sizeNow(m *member) int64 { return cmp.Or(l.byName[m.Name], m).Size }
 

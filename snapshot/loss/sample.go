@@ -12,7 +12,8 @@ const SampleSize = 1024
 type member struct {
 	history
 	plan
-	path string // the name itself; empty in a Live place, and if it is not known
+	path   string // the name itself; empty in a Live place, and if it is not known
+	edited bool   // this look has found a sound database in its place, of about its size or larger
 }
 
 // plan has what decides whether a member may go without an alarm. Earlier releases did not store it.

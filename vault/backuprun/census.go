@@ -3,6 +3,7 @@ package backuprun
 import (
 	"cmp"
 	"context"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -133,7 +134,15 @@ func (n *census) nameIn(part int, path string) string {
 }
 
 func (n *census) itemOf(part int, path string, node *snapshot.Node) loss.Item {
-	return loss.Item{Name: n.nameIn(part, path), Content: n.sums.of(node), Size: node.Size, Modified: node.MTime.Time()}
+	return loss.Item{Name: n.nameIn(part, path), Content: n.sums.of(node), Size: node.Size, Modified: node.MTime.Time(), Sound: isSoundDatabase(path, node)}
+}
+
+// isSoundDatabase also asks for a database's name. Otherwise a thief could pass off any encrypted file as one.
+func isSoundDatabase(path string, node *snapshot.Node) bool {
+	if !node.Database || node.Changed {
+		return false
+	}
+	return slices.Contains([]string{".db", ".db3", ".sqlite", ".sqlite3"}, strings.ToLower(filepath.Ext(path)))
 }
 
 // add is an archiver.Options.Stored.

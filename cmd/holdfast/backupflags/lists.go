@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/system/workdir"
 	"holdfast/internal/typed"
+	"holdfast/internal/visible"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault/guardian"
@@ -99,6 +100,10 @@ func Excludes(a *cli.App, f Settings) (applied, asTyped *snapshot.Matcher, err e
 		}
 		folded = append(folded, inFile[name]...)
 	}
+	if kept := keptOnlyAtTop(slices.Concat(exact, folded)); kept != "" {
+		a.Warn("the pattern * leaves out folders too, so %s keeps nothing inside them; to take such files at any depth, list them with %s",
+			visible.Name(kept), f.Origin.Name("files-from"))
+	}
 	if applied, err = compileExcludes(f.Origin.Dir, exact, folded); err == nil {
 		asTyped, err = f.Order.asTyped(f.Origin.Dir, inFile)
 	}
@@ -107,6 +112,7 @@ func Excludes(a *cli.App, f Settings) (applied, asTyped *snapshot.Matcher, err e
 
 // compileExcludes reads patterns as they are typed on this machine, in a folder.
 func compileExcludes(dir workdir.Dir, exact, folded []string) (m *snapshot.Matcher, err error) {
+	exact, folded = withHome(exact), withHome(folded)
 	if dir == "" {
 		m, err = snapshot.Excluding(exact, folded)
 	} else {

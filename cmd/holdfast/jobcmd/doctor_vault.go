@@ -18,9 +18,11 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/offsite/friend"
 	"holdfast/vault"
 	"holdfast/vault/failure"
 	"holdfast/vault/holders"
+	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/poll"
 )
@@ -33,6 +35,10 @@ func (e *examination) vaults(ctx context.Context) {
 	if ref := e.a.VaultRef(); ref != "" || len(names) == 0 {
 		names = []string{""}
 		names[0], err = e.home.Find(ref)
+	}
+	if errors.Is(err, local.ErrNoVault) && e.mayOnlyKeepCopies() {
+		e.note(node.Skipped, "keys", "holdfast offsite keep", "this machine has no vault, and only keeps copies for friends")
+		return
 	}
 	if err != nil {
 		e.failed("keys", fmt.Errorf("%s: %w", e.home.Dir, err))
@@ -63,6 +69,11 @@ func (e *examination) vaults(ctx context.Context) {
 		}
 	}
 	e.vault = ""
+}
+
+// mayOnlyKeepCopies reports whether the machine keeps copies for friends, and no vault was asked for.
+func (e *examination) mayOnlyKeepCopies() bool {
+	return e.a.VaultRef() == "" && friend.Home{Dir: e.home.Dir}.KeepsCopies()
 }
 
 func (e *examination) network(ctx context.Context) (err error) {
