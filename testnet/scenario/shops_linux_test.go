@@ -80,8 +80,9 @@ func (h *highStreet) comeBack(lost *till, page []prompt) {
 		}
 		for _, shop := range shops {
 			a := h.tills[shop].runUntil(func(a answer) bool { return a.code == 0 }, h.fill(shop, p)...)
-			isRebuilt := !p.is("setup") || strings.Contains(a.text(), "No vault has to replace it. It runs as service")
-			if a.code != 0 || !isRebuilt {
+			isRebuilt := strings.Contains(a.text(), "No vault has to replace it.") && strings.Contains(a.text(), "It runs as service")
+			lacksNode := p.is("setup") && !isRebuilt
+			if a.code != 0 || lacksNode {
 				h.t.Fatalf("%v\n%s", a, h.logs())
 			}
 		}
