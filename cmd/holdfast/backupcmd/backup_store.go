@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/app/backup"
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -75,7 +76,7 @@ func runWithBars(ctx context.Context, a *cli.App, s *vault.Session, req backup.R
 		{Name: "place", Done: func() int64 {
 			return progress.Placing(count.Placed.Load(), s.Replica.Host.Written(), count.Coded.Load())
 		}, Total: count.Coded.Load},
-	}, func(m progress.StatusMessage) cli.Message {
+	}, func(m messages.Status) cli.Message {
 		placed := count.Placed.Load()
 		m.BytesPlaced = &placed
 		return backupStatusMessage{m, files.Files.Load(), total.files(), files.Failed.Load(), current.list()}

@@ -1,8 +1,8 @@
 package backupcmd
 
 import (
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
@@ -100,7 +100,7 @@ func (dryRunSummaryMessage) MessageType() string { return "summary" }
 
 // backupStatusMessage is printed by backup while it runs.
 type backupStatusMessage struct {
-	progress.StatusMessage
+	messages.Status
 	FilesDone    int64    `json:"files_done"`
 	TotalFiles   int64    `json:"total_files"` // 0 while it is not known
 	ErrorCount   int64    `json:"error_count"`

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/locked"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -21,14 +22,14 @@ import (
 
 // putBackMessage is printed by bucket put-back when it is done, or at the end of a dry run.
 type putBackMessage struct {
-	Bucket    string `json:"bucket"`
-	Chosen    int64  `json:"chosen"`    // locked versions that match the prefix and --version
-	Returned  count  `json:"returned"`  // versions that only a hold had
-	Relocked  int64  `json:"relocked"`  // versions that get their stronger lock again
-	Uncovered int64  `json:"uncovered"` // versions whose delete markers are removed
-	Failed    int64  `json:"failed"`    // versions that cannot be read, or whose ID is taken
-	Complete  bool   `json:"complete"`  // every hold could be read
-	DryRun    bool   `json:"dry_run"`
+	Bucket    string         `json:"bucket"`
+	Chosen    int64          `json:"chosen"`    // locked versions that match the prefix and --version
+	Returned  messages.Count `json:"returned"`  // versions that only a hold had
+	Relocked  int64          `json:"relocked"`  // versions that get their stronger lock again
+	Uncovered int64          `json:"uncovered"` // versions whose delete markers are removed
+	Failed    int64          `json:"failed"`    // versions that cannot be read, or whose ID is taken
+	Complete  bool           `json:"complete"`  // every hold could be read
+	DryRun    bool           `json:"dry_run"`
 }
 
 func (putBackMessage) MessageType() string { return "bucket_put_back" }
@@ -110,7 +111,7 @@ func (p putBack) end(r gateway.PutBackResult) error {
 func (p putBack) print(a *cli.App, r gateway.PutBackResult, dry bool) {
 	switch {
 	case a.JSON:
-		a.Emit(putBackMessage{p.Bucket, r.Chosen, count{r.Returned, r.Bytes}, r.Relocked, r.Uncovered, r.Failed, r.Complete, dry})
+		a.Emit(putBackMessage{p.Bucket, r.Chosen, messages.Count{Objects: r.Returned, Bytes: r.Bytes}, r.Relocked, r.Uncovered, r.Failed, r.Complete, dry})
 		return
 	case r.Empty():
 		a.Printf("nothing to put back: bucket %s has these locked versions, and no delete marker hides one\n", p.Bucket)

@@ -3,29 +3,19 @@ package bucketcmd
 import (
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/gateway/bucketaccess"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
 )
 
-// closedAccess is what a rewind does not open again.
-type closedAccess struct {
-	Policy  bool   `json:"policy"`
-	Block   bool   `json:"public_access_block"`
-	ACL     bool   `json:"bucket_acl"`       // or the bucket's owner
-	Objects int64  `json:"objects"`          // versions and unfinished uploads with a narrower ACL
-	Reopen  string `json:"reopen,omitempty"` // the command that opens it, unless the rewind is still to come
-
-	Opens []string `json:"opens"` // what that command would do, also to what the owner has closed
-}
-
 // closedAccess returns nil if nothing stays closed.
-func (r rewind) closedAccess(p bucketpast.Plan, dry bool) *closedAccess {
+func (r rewind) closedAccess(p bucketpast.Plan, dry bool) *messages.ClosedAccess {
 	if p.Closed == (bucketaccess.Closed{}) {
 		return nil
 	}
-	c := &closedAccess{Policy: p.Closed.Policy, Block: p.Closed.Block, ACL: p.Closed.ACL, Objects: p.Closed.Objects}
+	c := &messages.ClosedAccess{Policy: p.Closed.Policy, Block: p.Closed.Block, ACL: p.Closed.ACL, Objects: p.Closed.Objects}
 	c.Opens = p.Closed.Openings()
 	if !dry || p.Empty() { // after an empty plan, no rewind follows that could print it
 		c.Reopen = r.reopenCommand(p)

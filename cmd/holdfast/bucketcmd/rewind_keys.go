@@ -3,6 +3,7 @@ package bucketcmd
 import (
 	"encoding/json"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/changes"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/gateways"
@@ -10,20 +11,6 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
 )
-
-// rewindKeyMessage is printed by bucket rewind for each conflict, and with --list for each object or setting that changes.
-type rewindKeyMessage struct {
-	Bucket   string    `json:"bucket"`
-	Key      string    `json:"key"`
-	Setting  bool      `json:"setting,omitempty"`         // key is the name of a setting
-	Action   string    `json:"action"`                    // back, changed, gone, other or none
-	Conflict string    `json:"conflict,omitempty"`        // changed_again, changed_between or irreversible
-	Time     *cli.Time `json:"time,omitzero"`             // with --since: of the conflicting change, or else of the last one that is undone
-	KeyID    string    `json:"access_key_id,omitempty"`   // of that change
-	KeyName  string    `json:"access_key_name,omitempty"` // unless the key is a derived one
-}
-
-func (rewindKeyMessage) MessageType() string { return "bucket_rewind_key" }
 
 // printItems returns what has ended the lines.
 func (r rewind) printItems(a *cli.App, lines *json.Decoder) error {
@@ -36,8 +23,8 @@ func (r rewind) printItems(a *cli.App, lines *json.Decoder) error {
 		name := item.Key + prose.Mark(item.Setting, " (of the bucket)")
 		switch {
 		case a.JSON:
-			a.Emit(rewindKeyMessage{
-				r.name, item.Key, item.Setting, action, string(item.Conflict), cli.TimeIfSet(item.Time), item.Author.ID, item.Author.Name,
+			a.Emit(messages.RewindKey{
+				Bucket: r.name, Key: item.Key, Setting: item.Setting, Action: action, Conflict: string(item.Conflict), Time: cli.TimeIfSet(item.Time), KeyID: item.Author.ID, KeyName: item.Author.Name,
 			})
 		case item.Conflict == "":
 			a.Printf("%-10s  %s\n", words, name)

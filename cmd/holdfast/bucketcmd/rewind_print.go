@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/changes"
 	"holdfast/bucket/table"
 	"holdfast/cmd/holdfast/cli"
@@ -13,45 +14,6 @@ import (
 	"holdfast/internal/typed"
 )
 
-// rewindMessage is printed by bucket rewind when it is done, or at the end of a dry run.
-type rewindMessage struct {
-	Bucket   string    `json:"bucket"`
-	Prefix   string    `json:"prefix,omitempty"` // if only the keys below it are rewound
-	To       cli.Time  `json:"to,omitzero"`
-	Existed  bool      `json:"existed"`          // at that time; if not, the bucket is removed, or the prefix is emptied
-	Remade   bool      `json:"remade,omitempty"` // with a prefix: the bucket was deleted and made again since
-	Back     count     `json:"back"`             // objects that come back
-	Changed  count     `json:"changed"`          // objects that get their earlier content or metadata
-	Gone     count     `json:"gone"`             // objects that did not exist then
-	Others   int64     `json:"others"`           // old versions, delete markers, parts, uploads and settings that change
-	Locked   int64     `json:"locked"`           // locked versions that go, or get a weaker lock
-	Access   bool      `json:"access"`           // the bucket's policy, public access block or ACL changes
-	Complete bool      `json:"complete"`         // no write before that time can be missing
-	Undo     *cli.Time `json:"undo_to,omitzero"` // the value of --to that undoes it
-	DryRun   bool      `json:"dry_run"`
-
-	Closed  *closedAccess `json:"left_closed,omitzero"` // what stays less open than it was then
-	Exposed int64         `json:"exposed,omitzero"`     // versions that come back under settings which are more open than those of then
-
-	Prefixes  int       `json:"prefixes,omitempty"` // in the list
-	Since     *cli.Time `json:"since,omitzero"`     // in place of to
-	Until     *cli.Time `json:"until,omitzero"`
-	Conflicts int64     `json:"conflicts"`           // each has had a line of its own
-	UndoSince *cli.Time `json:"undo_since,omitzero"` // after --since or --missing: with undo_until and --key :rewind, it undoes this
-	UndoUntil *cli.Time `json:"undo_until,omitzero"`
-
-	IdleKeys       []string `json:"unmatched_keys,omitempty"`  // values of --key that match no change
-	FurtherKeys    []string `json:"further_keys,omitempty"`    // values of --key for what else that key's holder could have done
-	FurtherBuckets []string `json:"further_buckets,omitempty"` // where that key has made changes that this rewind does not look at
-}
-
-func (rewindMessage) MessageType() string { return "bucket_rewind" }
-
-type count struct {
-	Objects int64 `json:"objects"`
-	Bytes   int64 `json:"bytes"`
-}
-
 // undoTo is the last second before a rewind: --to means the end of its second, and the changes begin with Began.
 func undoTo(p bucketpast.Plan) time.Time { return p.Began.Add(-time.Second) }
 
@@ -60,11 +22,11 @@ func ownChanges(p bucketpast.Plan) changes.Choice {
 	return changes.Choice{Since: p.Began, Until: p.Ended, Keys: []string{table.ByRewind}}
 }
 
-func (r rewind) message(p bucketpast.Plan, dry bool) rewindMessage {
+func (r rewind) message(p bucketpast.Plan, dry bool) messages.Rewind {
 	second := func(t time.Time) *cli.Time { return cli.TimeIfSet(t.Truncate(time.Second)) }
-	m := rewindMessage{
+	m := messages.Rewind{
 		Bucket: r.name, Prefix: r.prefix, Prefixes: len(r.Prefixes), To: cli.Time(r.To.Truncate(time.Second)),
-		Existed: p.Existed, Remade: p.Remade, Back: count(p.Back), Changed: count(p.Changed), Gone: count(p.Gone),
+		Existed: p.Existed, Remade: p.Remade, Back: messages.Count(p.Back), Changed: messages.Count(p.Changed), Gone: messages.Count(p.Gone),
 		Others: p.Others, Conflicts: p.Conflicts, Locked: p.Locked, Access: p.Access, Complete: p.Complete, DryRun: dry,
 	}
 	m.Closed = r.closedAccess(p, dry)

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"holdfast/app/messages"
 	"holdfast/internal/visible"
 	"holdfast/vault/follow"
 )
@@ -18,11 +19,8 @@ const JSONVersion = 1
 
 const unencodable = `{"message_type":"exit_error","v":1,"message":"a line could not be encoded"}`
 
-// Message is a struct that is printed as one line of JSON. The line begins with message_type, by
-// which restic's wrappers recognize it, and v. The struct has neither field.
-type Message interface {
-	MessageType() string
-}
+// Message is a struct that is printed as one line of JSON.
+type Message = messages.Message
 
 // Emit writes a message to standard output.
 func (a *App) Emit(m Message) { a.wrote(WriteMessage(a.Out, m)) }
@@ -71,16 +69,8 @@ func (t Typed) MarshalJSON() ([]byte, error) {
 	return append(head, fields[1:]...), nil
 }
 
-// Time is a time in a message. Its field must be tagged omitzero, which leaves out a time that JSON has no
-// form for: the clock of a file, a member or another device may say anything, and must not cost the line.
-// The zero time is written. An optional time is a *Time, also tagged omitzero.
-type Time time.Time
-
-// IsZero reports whether the time is left out.
-func (t Time) IsZero() bool { return time.Time(t).Year() < 0 || time.Time(t).Year() > 9999 }
-
-// MarshalJSON implements json.Marshaler.
-func (t Time) MarshalJSON() ([]byte, error) { return time.Time(t).MarshalJSON() }
+// Time is a time in a message.
+type Time = messages.Time
 
 // TimeIfSet returns nil for the zero time.
 func TimeIfSet(t time.Time) *Time {
@@ -119,19 +109,9 @@ func PathsOf(paths [][]byte) (texts, coded []string) {
 	return texts, coded
 }
 
-// Due is something that a closed network asks of a vault's charter.
-type Due struct {
-	Kind      follow.Kind `json:"kind"` // arrives, leaves, removed, gone, new_node, renew or hands_over
-	Name      string      `json:"name"` // of the operator, by its own word
-	Key       string      `json:"key"`
-	InvitedBy string      `json:"invited_by,omitempty"` // the name and fingerprint of a newcomer's inviter
-	Urgent    bool        `json:"urgent"`
-	Message   string      `json:"message"`
-}
-
 // DueOf returns an item in its JSON form.
-func DueOf(i follow.Item) Due {
-	d := Due{Kind: i.Kind, Name: i.Name, Key: i.Key.String(), Urgent: i.Urgent, Message: i.Text()}
+func DueOf(i follow.Item) messages.Due {
+	d := messages.Due{Kind: i.Kind, Name: i.Name, Key: i.Key.String(), Urgent: i.Urgent, Message: i.Text()}
 	if !i.InvitedBy.Key.IsZero() {
 		d.InvitedBy = i.InvitedBy.String()
 	}

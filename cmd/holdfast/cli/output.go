@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/internal/visible"
@@ -100,7 +101,7 @@ func (a *App) Say(format string, args ...any) {
 // Warn writes what a person should know although the command goes on.
 func (a *App) Warn(format string, args ...any) {
 	if a.JSON {
-		a.EmitErr(warningMessage{a.complete(fmt.Sprintf(format, args...))})
+		a.EmitErr(messages.Warning{Message: a.complete(fmt.Sprintf(format, args...))})
 		return
 	}
 	text := fmt.Sprintf(format, args...)
@@ -153,9 +154,9 @@ func (a *App) Fail(err error) int {
 	var stuck StuckError
 	isStuck := errors.As(err, &stuck)
 	if a.JSON {
-		a.EmitErr(errorMessage{
+		a.EmitErr(messages.Failure{
 			Code: e.Exit.Code, Message: e.Message, WaysOn: stuck.Ways,
-			Error: errorDetail{Code: e.Exit.Name, Class: e.Exit.Class, Hint: e.Hint, Message: e.Message},
+			Error: messages.FailureDetail{Code: e.Exit.Name, Class: e.Exit.Class, Hint: e.Hint, Message: e.Message},
 		})
 		return e.Exit.Code
 	}
@@ -185,28 +186,4 @@ func errorRoom(k exit.Kind, err error) int {
 		return 400
 	}
 	return 2000
-}
-
-// warningMessage is printed by any command, on standard error, for a problem that does not stop it.
-type warningMessage struct {
-	Message string `json:"message"`
-}
-
-func (warningMessage) MessageType() string { return "warning" }
-
-// errorMessage is printed by any command that fails, as the last line on standard error.
-type errorMessage struct {
-	Code    int         `json:"code"` // the exit code
-	Message string      `json:"message"`
-	Error   errorDetail `json:"error"`
-	WaysOn  []Way       `json:"ways_on,omitempty"` // what can be done if too few members vote
-}
-
-func (errorMessage) MessageType() string { return "exit_error" }
-
-type errorDetail struct {
-	Code    string `json:"code"`  // the name of the exit code, such as E_FULL
-	Class   string `json:"class"` // permanent or temporary
-	Hint    string `json:"hint"`  // the next step
-	Message string `json:"message"`
 }

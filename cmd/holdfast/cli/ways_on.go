@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
@@ -26,23 +27,10 @@ import (
 type waysOn struct {
 	silent []string // empty if all answer, and too many have lost their votes
 	store  situation.Store
-	Ways   []Way
+	Ways   []messages.Way
 
 	ordered remedy.Command // set if the one way is a rescue that need not wait
 	frozen  bool           // an unfinished change will still stop backups when the silent ones are back
-}
-
-// Way is one way to get backups going again in a vault without a quorum.
-type Way struct {
-	Name  string `json:"way"` // new_vault, rescue or new_disk
-	Text  string `json:"text"`
-	Steps []step `json:"steps"`
-}
-
-// step is a command, or with Text alone something to do by hand.
-type step struct {
-	Text    string `json:"text,omitempty"`
-	Command string `json:"command,omitempty"`
 }
 
 // WaysOnFor returns none while enough members voted in the last Sync. It works on a closed session too.
@@ -67,57 +55,57 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, false
 	}
 	if w.store.HasFault() {
-		w.Ways = []Way{wayByNewDisk(w.store)}
+		w.Ways = []messages.Way{wayByNewDisk(w.store)}
 		return w, true
 	}
 	canRescue := len(w.silent) == 0 && v.Able >= ledger.RescueQuorum(v.Members)
 	if canRescue && needsNoWait(w.store, s.Replica.Charter()) {
 		w.ordered = situation.ChangeVault("--renew", "--now").With("--vault", s.Replica.Name())
-		w.Ways = []Way{{Name: "rescue", Text: "The seats on a new disk need their votes.", Steps: []step{{Command: w.ordered.String()}}}}
+		w.Ways = []messages.Way{{Name: "rescue", Text: "The seats on a new disk need their votes.", Steps: []messages.WayStep{{Command: w.ordered.String()}}}}
 		return w, true
 	}
-	w.Ways = []Way{wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
+	w.Ways = []messages.Way{wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
 	return w, true
 }
 
 // wayByNewVault names the flag that a vault on the remaining operators alone would need.
-func wayByNewVault(s *vault.Session, answering int) Way {
+func wayByNewVault(s *vault.Session, answering int) messages.Way {
 	const enough = 4 // operators, as in setup
-	w := Way{Name: "new_vault", Text: "A move carries everything into a new vault, which takes backups at once."}
+	w := messages.Way{Name: "new_vault", Text: "A move carries everything into a new vault, which takes backups at once."}
 	if answering < 2 {
-		w.Steps = append(w.Steps, step{Text: "A vault needs the nodes of two operators. If there is only one, start another first."})
+		w.Steps = append(w.Steps, messages.WayStep{Text: "A vault needs the nodes of two operators. If there is only one, start another first."})
 	}
 	if !s.Replica.Rights().CanRead() {
 		w.Steps = append(w.Steps,
-			step{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
-			step{Command: "holdfast recover --name " + freeName(s, s.Replica.Name()+"-read") + " --phrase-file KIT"})
+			messages.WayStep{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
+			messages.WayStep{Command: "holdfast recover --name " + freeName(s, s.Replica.Name()+"-read") + " --phrase-file KIT"})
 	}
 	command := "holdfast vault move --vault " + s.Replica.Name()
 	if s.Replica.Rights().CanRead() && !s.Replica.Rights().CanAppend() { // a recovered machine has no jobs yet
 		command = "holdfast setup --move --vault " + s.Replica.Name()
 	}
-	w.Steps = append(w.Steps, step{Command: command + prose.Mark(answering < enough, " --allow-few-operators")})
+	w.Steps = append(w.Steps, messages.WayStep{Command: command + prose.Mark(answering < enough, " --allow-few-operators")})
 	return w
 }
 
-func wayByRescue(s *vault.Session, kept int, silent bool) Way {
+func wayByRescue(s *vault.Session, kept int, silent bool) messages.Way {
 	ch := s.Replica.Charter()
-	w := Way{Name: "rescue"}
+	w := messages.Way{Name: "rescue"}
 	if needed := ledger.RescueQuorum(len(ch.Members)); kept < needed {
 		w.Text = fmt.Sprintf("Saved node keys do not help now: a rescue needs %d operators that still have their votes, and has %d.", needed, kept)
 		return w
 	}
 	w.Text = "A rescue makes this vault writable again. It waits " + exactSpan(ch.RescueWait()) + prose.Mark(len(ch.Guardians) > 0, " after the guardians' approval") + "."
 	if silent {
-		w.Steps = []step{
+		w.Steps = []messages.WayStep{
 			{Text: "It needs the saved node keys. Each of those operators runs:"},
 			{Command: "holdfast node resume --dir DIR --saved-keys FILE"},
 			{Command: "holdfast node run --dir DIR"},
 		}
 	}
 	w.Steps = append(w.Steps,
-		step{Text: "The owner requests the rescue, and after the wait completes it, with:"},
-		step{Command: "holdfast vault change --renew --phrase-file KIT --vault " + s.Replica.Name()})
+		messages.WayStep{Text: "The owner requests the rescue, and after the wait completes it, with:"},
+		messages.WayStep{Command: "holdfast vault change --renew --phrase-file KIT --vault " + s.Replica.Name()})
 	return w
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/table"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
@@ -204,10 +205,10 @@ func (a *App) withoutNodes(text string, err error) string {
 	return strings.Replace(text, quoted, own+store.Cause()+prose.Mark(strings.HasSuffix(own, "("), ")"), 1)
 }
 
-func wayByNewDisk(store situation.Store) Way {
-	w := Way{Name: "new_disk", Text: "A disk that is mounted again is picked up by itself. A dead one can be replaced while two other seats are left."}
+func wayByNewDisk(store situation.Store) messages.Way {
+	w := messages.Way{Name: "new_disk", Text: "A disk that is mounted again is picked up by itself. A dead one can be replaced while two other seats are left."}
 	for _, command := range store.WayOut() {
-		w.Steps = append(w.Steps, step{Command: command})
+		w.Steps = append(w.Steps, messages.WayStep{Command: command})
 	}
 	return w
 }

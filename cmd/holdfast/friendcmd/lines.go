@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/offsite/friend"
@@ -11,16 +12,6 @@ import (
 	"holdfast/p2p/network/invitation"
 	"holdfast/p2p/reach"
 )
-
-// lineMessage is printed by offsite keep for a line that goes to the owner of a copy.
-type lineMessage struct {
-	Name      string   `json:"name"` // of the space
-	Kind      string   `json:"kind"` // pairing, reading or address
-	Line      string   `json:"line"`
-	Addresses []string `json:"addresses"` // of this machine
-}
-
-func (lineMessage) MessageType() string { return "keep_line" }
 
 // printLine prints the line alone on standard output.
 func (k *keeping) printLine(ctx context.Context, s friend.Space, kind invitation.Kind) error {
@@ -38,7 +29,7 @@ func (k *keeping) printLine(ctx context.Context, s friend.Space, kind invitation
 	}
 	if k.JSON {
 		names := map[invitation.Kind]string{invitation.Keep: "pairing", invitation.KeepRead: "reading", invitation.KeepAddress: "address"}
-		k.Emit(lineMessage{s.Label(), names[kind], line, textsOf(found.Endpoints)})
+		k.Emit(messages.KeepLine{Name: s.Label(), Kind: names[kind], Line: line, Addresses: textsOf(found.Endpoints)})
 	} else {
 		k.Printf("%s\n", line)
 	}

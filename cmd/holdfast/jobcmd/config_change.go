@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -22,20 +23,6 @@ import (
 	"holdfast/snapshot/ignorefile"
 	"holdfast/vault/jobs"
 )
-
-// changeMessage is printed by config change when it is done, or at the end of a dry run.
-type changeMessage struct {
-	Job      string    `json:"job"`
-	File     string    `json:"file"`
-	Excluded []string  `json:"excluded"`             // holdfast's own folders in the new paths, which are left out
-	Untold   []string  `json:"untold"`               // earlier routes that have not accepted the announcement
-	Due      *cli.Time `json:"due,omitzero"`         // the next run, after --schedule
-	Expiring int       `json:"expiring"`             // snapshots that the new rules let expire, after --keep
-	Oldest   *cli.Time `json:"oldest_kept,omitzero"` // the oldest snapshot that they keep
-	DryRun   bool      `json:"dry_run"`
-}
-
-func (changeMessage) MessageType() string { return "config_change" }
 
 // jobChange is one run of config change.
 type jobChange struct {
@@ -201,7 +188,7 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 		return unchanged(err)
 	}
 	ch.warnOfIdleExclusions(j[1])
-	m := changeMessage{Job: name, File: file, Excluded: []string{}, Untold: []string{}}
+	m := messages.ConfigChange{Job: name, File: file, Excluded: []string{}, Untold: []string{}}
 	for _, pattern := range j[1].Written("exclude") {
 		if !slices.Contains(j[0].Written("exclude"), pattern) && !slices.Contains(ch.Exclude, pattern) {
 			m.Excluded = append(m.Excluded, pattern)
@@ -310,7 +297,7 @@ func (ch *jobChange) retime(ctx context.Context, j jobs.Job) error {
 	return recordTimer(ctx, ch.a, ch.book, j, f)
 }
 
-func (ch *jobChange) print(m changeMessage) {
+func (ch *jobChange) print(m messages.ConfigChange) {
 	for _, dir := range m.Excluded {
 		ch.a.Say("the backups leave out holdfast's own %s", cli.FileName(dir))
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
@@ -15,33 +16,6 @@ import (
 )
 
 const createdKind, joinedKind = "network_created", "network_joined"
-
-// enteredMessage is printed by network create, with the type "network_created", and by network join, with the type
-// "network_joined", once this machine takes part. An error follows it if the node could not be started.
-type enteredMessage struct {
-	kind string
-
-	Network     string       `json:"network"`
-	ID          string       `json:"network_id"`
-	Name        string       `json:"name"`
-	Fingerprint string       `json:"fingerprint"`
-	Role        string       `json:"role"`            // operator or merchant
-	Quota       int64        `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
-	InvitedBy   *nameJSON    `json:"invited_by,omitempty"`
-	Node        *enteredNode `json:"node,omitempty"` // a merchant has none
-}
-
-func (m enteredMessage) MessageType() string { return m.kind }
-
-type enteredNode struct {
-	Dir         string   `json:"dir"`
-	Offered     int64    `json:"offered"`                // bytes
-	OperatorKey string   `json:"operator_key,omitempty"` // the file, unless it has been put away
-	Service     string   `json:"service,omitempty"`
-	Running     bool     `json:"running"`
-	Reach       string   `json:"reach,omitempty"`  // open, partly, relayed, shut or unknown
-	Relays      []string `json:"relays,omitempty"` // the names of their operators
-}
 
 func printEntered(a *cli.App, kind string, e site.Entered, o *offerFlags) {
 	if a.JSON {
@@ -96,14 +70,14 @@ func printSummary(a *cli.App, kind string, e site.Entered, o *offerFlags) {
 	}
 }
 
-func enteredMessageOf(kind string, e site.Entered, o *offerFlags) enteredMessage {
+func enteredMessageOf(kind string, e site.Entered, o *offerFlags) messages.Entered {
 	by, _ := e.List.Participant(e.Self.InvitedBy)
-	m := enteredMessage{
-		kind: kind, Network: e.List.Name(), ID: e.List.ID().String(), Name: e.Self.Name, Fingerprint: e.Self.Fingerprint(),
+	m := messages.Entered{
+		Type: kind, Network: e.List.Name(), ID: e.List.ID().String(), Name: e.Self.Name, Fingerprint: e.Self.Fingerprint(),
 		Role: roleOf(e.Self), Quota: e.Self.Quota, InvitedBy: inviterJSON(by),
 	}
 	if e.Self.Operator {
-		m.Node = &enteredNode{Dir: o.dir, Offered: e.Config.Capacity, OperatorKey: e.OperatorKey, Service: o.service.Name, Running: e.Running != nil}
+		m.Node = &messages.EnteredNode{Dir: o.dir, Offered: e.Config.Capacity, OperatorKey: e.OperatorKey, Service: o.service.Name, Running: e.Running != nil}
 	}
 	if e.Running != nil {
 		m.Node.Reach, m.Node.Relays = e.Running.State, relaysOf(*e.Running)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -13,18 +14,6 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/node/participants"
 )
-
-// invitationMessage is printed by network invite.
-type invitationMessage struct {
-	Code     string   `json:"code"` // the line to send; it is a secret
-	Name     string   `json:"name"`
-	Merchant bool     `json:"merchant"`
-	Quota    int64    `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
-	Expires  cli.Time `json:"expires,omitzero"`
-	Scope    string   `json:"scope"` // from where its addresses work: machine, local or internet
-}
-
-func (invitationMessage) MessageType() string { return "network_invitation" }
 
 func networkInvite(a *cli.App) *cobra.Command {
 	var dir, quota, expires string
@@ -94,7 +83,7 @@ func termsOf(name string, merchant bool, quota, expires string) (t participants.
 
 func printInvitation(a *cli.App, s site.Site, t participants.Terms, inv site.Invitation) {
 	if a.JSON {
-		a.Emit(invitationMessage{inv.Line, t.Name, t.Merchant, t.Quota, cli.Time(inv.Expires), string(inv.Scope)})
+		a.Emit(messages.Invitation{Code: inv.Line, Name: t.Name, Merchant: t.Merchant, Quota: t.Quota, Expires: cli.Time(inv.Expires), Scope: string(inv.Scope)})
 	} else {
 		a.Printf("%s\n", inv.Line)
 	}

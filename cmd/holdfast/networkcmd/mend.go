@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -22,15 +23,6 @@ import (
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 )
-
-// mendedMessage is printed by network mend once this machine knows the node's new address.
-type mendedMessage struct {
-	Network  string `json:"network"`
-	Operator string `json:"operator"` // of the node that has moved
-	Node     bool   `json:"node"`     // this machine's own node knows the address too
-}
-
-func (mendedMessage) MessageType() string { return "network_mended" }
 
 func networkMend(a *cli.App) *cobra.Command {
 	var dir string
@@ -73,7 +65,7 @@ func networkMend(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			printMended(a, mendedMessage(m))
+			printMended(a, messages.Mended(m))
 			return nil
 		},
 	}
@@ -97,7 +89,7 @@ func vaultAddrs(home string) (all []string) {
 }
 
 // mendSudoUser repeats the command as the user who has typed sudo, so that root opens none of that user's files.
-func mendSudoUser(ctx context.Context, a *cli.App, e invitation.Envelope) (m mendedMessage, ok bool) {
+func mendSudoUser(ctx context.Context, a *cli.App, e invitation.Envelope) (m messages.Mended, ok bool) {
 	user := os.Getenv("SUDO_USER")
 	if user == "" || user == "root" {
 		return m, false
@@ -113,7 +105,7 @@ func mendSudoUser(ctx context.Context, a *cli.App, e invitation.Envelope) (m men
 	return m, err == nil
 }
 
-func printMended(a *cli.App, m mendedMessage) {
+func printMended(a *cli.App, m messages.Mended) {
 	switch {
 	case a.JSON:
 		a.Emit(m)

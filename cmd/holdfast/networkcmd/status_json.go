@@ -1,6 +1,7 @@
 package networkcmd
 
 import (
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/node/backupwatch"
 	"holdfast/p2p/network"
@@ -23,31 +24,26 @@ type statusMessage struct {
 
 func (statusMessage) MessageType() string { return "network_status" }
 
-type nameJSON struct {
-	Name        string `json:"name"`
-	Fingerprint string `json:"fingerprint"`
-}
-
 // inviterJSON is nil for the zero participant, which has invited the founder.
-func inviterJSON(p network.Participant) *nameJSON {
+func inviterJSON(p network.Participant) *messages.Participant {
 	if p.Key.IsZero() {
 		return nil
 	}
-	return &nameJSON{p.Name, p.Fingerprint()}
+	return &messages.Participant{Name: p.Name, Fingerprint: p.Fingerprint()}
 }
 
 type participantJSON struct {
-	Name        string     `json:"name"`
-	Fingerprint string     `json:"fingerprint"`
-	Key         string     `json:"key"`
-	Role        string     `json:"role"`  // operator or merchant
-	State       string     `json:"state"` // current, departed (all its nodes are leaving) or removed
-	Self        bool       `json:"self"`
-	Since       cli.Time   `json:"since,omitzero"`
-	InvitedBy   *nameJSON  `json:"invited_by,omitempty"` // the founder has none
-	Quota       int64      `json:"quota,omitempty"`      // a merchant's bytes on each node; 0 for no limit
-	Votes       []nameJSON `json:"removal_votes,omitempty"`
-	Nodes       []nodeJSON `json:"nodes,omitempty"`
+	Name        string                 `json:"name"`
+	Fingerprint string                 `json:"fingerprint"`
+	Key         string                 `json:"key"`
+	Role        string                 `json:"role"`  // operator or merchant
+	State       string                 `json:"state"` // current, departed (all its nodes are leaving) or removed
+	Self        bool                   `json:"self"`
+	Since       cli.Time               `json:"since,omitzero"`
+	InvitedBy   *messages.Participant  `json:"invited_by,omitempty"` // the founder has none
+	Quota       int64                  `json:"quota,omitempty"`      // a merchant's bytes on each node; 0 for no limit
+	Votes       []messages.Participant `json:"removal_votes,omitempty"`
+	Nodes       []nodeJSON             `json:"nodes,omitempty"`
 }
 
 type nodeJSON struct {
@@ -77,7 +73,7 @@ func statusMessageOf(v networkLook) statusMessage {
 			Self: r.Self, Since: cli.Time(r.Since), InvitedBy: inviterJSON(r.Inviter), Quota: r.Quota,
 		}
 		for _, voter := range r.Voters {
-			p.Votes = append(p.Votes, nameJSON{voter.Name, voter.Fingerprint()})
+			p.Votes = append(p.Votes, messages.Participant{Name: voter.Name, Fingerprint: voter.Fingerprint()})
 		}
 		for _, n := range r.Asked {
 			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving, n.Refusal})

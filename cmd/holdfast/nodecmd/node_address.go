@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -16,14 +17,6 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/p2p"
 )
-
-// addressMessage is printed by node address.
-type addressMessage struct {
-	Line      string   `json:"line"`      // for holdfast network mend, and for --bootstrap
-	Addresses []string `json:"addresses"` // in the line
-}
-
-func (addressMessage) MessageType() string { return "node_address" }
 
 func nodeAddress(a *cli.App) *cobra.Command {
 	var dir string
@@ -48,7 +41,7 @@ func nodeAddress(a *cli.App) *cobra.Command {
 				return err
 			}
 			if a.JSON {
-				a.Emit(addressMessage{at.Line, at.Addrs})
+				a.Emit(messages.NodeAddress{Line: at.Line, Addresses: at.Addrs})
 			} else {
 				a.Printf("%s\n", at.Line)
 			}

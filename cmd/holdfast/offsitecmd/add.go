@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -297,18 +298,6 @@ func (a *adding) consent(ctx context.Context, t *offsite.Trial) error {
 	return err
 }
 
-// addedMessage is printed by offsite add, before the first copy.
-type addedMessage struct {
-	ID       string   `json:"id"`
-	Address  string   `json:"address"`
-	Name     string   `json:"name,omitempty"` // of a friend
-	Locked   bool     `json:"locked"`         // the provider's locks were proved
-	Known    bool     `json:"known"`          // the vault had this copy already
-	KitLines []string `json:"kit_lines"`      // to add to the recovery kit
-}
-
-func (addedMessage) MessageType() string { return "offsite_added" }
-
 func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	r, lines := t.Record, kitLines(t.Record)
 	renewed, err := keptkit.Find(c.Home, c.Profile.Vault).AddPlaces()
@@ -320,7 +309,7 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 		a.tellCalls(r.Address)
 	}
 	if a.JSON {
-		a.Emit(addedMessage{r.ID, r.Address.String(), r.FriendName(), r.Locked, t.Known, lines})
+		a.Emit(messages.OffsiteAdded{ID: r.ID, Address: r.Address.String(), Name: r.FriendName(), Locked: r.Locked, Known: t.Known, KitLines: lines})
 		return
 	}
 	if t.IsRenamed() {

@@ -3,6 +3,7 @@ package progress
 import (
 	"context"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
@@ -13,7 +14,7 @@ import (
 func Carrying(ctx context.Context, a *cli.App, s *vault.Session, run func(backuprun.Backup) error) error {
 	defer cli.CollectForBackup()()
 	count := &object.Counters{}
-	bars := Start(ctx, a, []Stage{{Name: "place", Done: count.Placed.Load, Total: count.Coded.Load}}, func(m StatusMessage) cli.Message {
+	bars := Start(ctx, a, []Stage{{Name: "place", Done: count.Placed.Load, Total: count.Coded.Load}}, func(m messages.Status) cli.Message {
 		placed := m.BytesDone
 		m.BytesPlaced = &placed
 		return m

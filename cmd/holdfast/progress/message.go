@@ -1,22 +1,10 @@
 package progress
 
-import "time"
+import (
+	"time"
 
-// StatusMessage is printed by commands that move data, four times a second unless --quiet is given.
-type StatusMessage struct {
-	Stage            string   `json:"stage"` // what bytes_done counts: read, place or fetch
-	SecondsElapsed   int64    `json:"seconds_elapsed"`
-	SecondsRemaining *int64   `json:"seconds_remaining,omitempty"`
-	BytesDone        int64    `json:"bytes_done"`
-	TotalBytes       int64    `json:"total_bytes"`            // 0 while it is not known
-	PercentDone      *float64 `json:"percent_done,omitempty"` // from 0 to 1
-	BytesPlaced      *int64   `json:"bytes_placed,omitempty"` // of shards that nodes have acknowledged
-	Waiting          string   `json:"waiting,omitempty"`      // why nothing moves
-	Hanging          []string `json:"hanging,omitempty"`      // operators that have stopped answering
-}
-
-// MessageType implements cli.Message.
-func (StatusMessage) MessageType() string { return "status" }
+	"holdfast/app/messages"
+)
 
 func (p *Bar) emit() {
 	if m := p.status(); p.extend == nil {
@@ -26,9 +14,9 @@ func (p *Bar) emit() {
 	}
 }
 
-func (p *Bar) status() StatusMessage {
+func (p *Bar) status() messages.Status {
 	first := p.stages[0]
-	m := StatusMessage{Stage: first.Name, SecondsElapsed: int64(time.Since(p.start).Seconds()), BytesDone: first.Done(), TotalBytes: first.Total()}
+	m := messages.Status{Stage: first.Name, SecondsElapsed: int64(time.Since(p.start).Seconds()), BytesDone: first.Done(), TotalBytes: first.Total()}
 	if m.TotalBytes > 0 {
 		part := min(1, float64(m.BytesDone)/float64(m.TotalBytes))
 		m.PercentDone = &part

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/term"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/internal/visible"
@@ -31,7 +32,7 @@ type Stage struct {
 type Bar struct {
 	App    *cli.App
 	stages []Stage
-	extend func(StatusMessage) cli.Message // adds a command's own fields; may be nil
+	extend func(messages.Status) cli.Message // adds a command's own fields; may be nil
 
 	start   time.Time
 	mu      sync.Mutex // one writes at a time; also for what follows
@@ -53,7 +54,7 @@ const (
 
 // Start begins to show progress; the caller ends it with Close. Extend, if not nil, returns a message
 // that embeds the given one.
-func Start(ctx context.Context, a *cli.App, stages []Stage, extend func(StatusMessage) cli.Message) *Bar {
+func Start(ctx context.Context, a *cli.App, stages []Stage, extend func(messages.Status) cli.Message) *Bar {
 	p := &Bar{App: a, stages: stages, extend: extend, start: time.Now(), meters: make([]meter, len(stages))}
 	for i, s := range stages {
 		p.meters[i].read(p.start, s.Done(), 0)

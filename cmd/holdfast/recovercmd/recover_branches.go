@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/recovery/offline"
 	"holdfast/vault/datakind"
@@ -49,7 +50,7 @@ func (f offlineFlags) asksFor(s offline.Snapshot) bool {
 }
 
 // withOtherBranch completes the first of some steps, which fills a new vault from the copy, if that needs an answer.
-func (d *deadDisks) withOtherBranch(steps []nextStepMessage) []nextStepMessage {
+func (d *deadDisks) withOtherBranch(steps []messages.NextStep) []messages.NextStep {
 	if d.Vault == nil {
 		return steps
 	}

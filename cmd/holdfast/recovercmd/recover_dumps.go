@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/internal/prose"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
@@ -26,7 +27,7 @@ func (p *plan) findLoads() {
 			continue
 		}
 		dump, generated := dumpOf(d, p.machines)
-		step := nextStepMessage{Kind: stepLoad, Text: "If " + d.restored + " is a dump, load it before you resume its job."}
+		step := messages.NextStep{Kind: stepLoad, Text: "If " + d.restored + " is a dump, load it before you resume its job."}
 		if generated {
 			p.dumps[i].product = dump.Product
 			step.Text, step.Command = "Start a new, empty "+dump.Product+" server, and load its dump:", loadCommand(dump, d.restored)
@@ -38,7 +39,7 @@ func (p *plan) findLoads() {
 // amongOthers adds to a dump's step whose it is, and how it stands to the other dumps of its name.
 //
 // Where a machine's successor has a newer dump of the same name, the older command is printed as a comment.
-func (p *plan) amongOthers(step nextStepMessage, d source, all []source) nextStepMessage {
+func (p *plan) amongOthers(step messages.NextStep, d source, all []source) messages.NextStep {
 	others := slices.DeleteFunc(slices.Clone(all), func(other source) bool { return other.old != d.old || other == d })
 	if i := slices.IndexFunc(others, func(newer source) bool { return p.succeeds(newer, d) }); i >= 0 {
 		step.Text = fmt.Sprintf("Host %q claims to have replaced it, and has a newer one. Load %s only if you distrust that.", others[i].host, d.restored)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/recovery/settings"
@@ -61,7 +62,7 @@ func TestARenamedMachineSucceedsItself(t *testing.T) {
 	for job, want := range map[string]string{"mysql": "# load", "of-another-host": "load"} {
 		newer := older
 		newer.host, newer.job, newer.time = "second", job, time.Unix(2, 0)
-		if step := new(plan).amongOthers(nextStepMessage{Command: "load"}, older, []source{newer, older}); step.Command != want {
+		if step := new(plan).amongOthers(messages.NextStep{Command: "load"}, older, []source{newer, older}); step.Command != want {
 			t.Errorf("with a newer dump of job %s: %v", job, step)
 		}
 	}

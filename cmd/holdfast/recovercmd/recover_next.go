@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/app/move"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/fromcopy"
@@ -28,17 +29,8 @@ const (
 	stepSetup   = "setup"
 )
 
-// nextStepMessage is printed by recover, after a restore of all hosts, for each thing to do next, in order.
-type nextStepMessage struct {
-	Kind    string `json:"kind"` // put_back, load_dump, join, move or setup
-	Text    string `json:"text"`
-	Command string `json:"command,omitempty"` // for sh; absent if only the owner knows it, and a comment if a newer dump replaces it
-}
-
-func (nextStepMessage) MessageType() string { return "next_step" }
-
 // printNext prints the plan's own steps and then the last ones, if the files are restored.
-func (p *plan) printNext(last []nextStepMessage) {
+func (p *plan) printNext(last []messages.NextStep) {
 	if !p.restored {
 		return
 	}
@@ -79,7 +71,7 @@ func (f recoverFlags) hasKit() bool {
 }
 
 // setupSteps follow a recovery from the nodes of a network or of a store.
-func (f recoverFlags) setupSteps(ctx context.Context, s *vault.Session) []nextStepMessage {
+func (f recoverFlags) setupSteps(ctx context.Context, s *vault.Session) []messages.NextStep {
 	var which []string
 	if names, _ := s.Replica.Home.Names(); len(names) > 1 {
 		which = repeated("--vault", s.Replica.Profile.Name)
@@ -88,24 +80,24 @@ func (f recoverFlags) setupSteps(ctx context.Context, s *vault.Session) []nextSt
 		return f.stoppedSteps(st, which)
 	}
 	if !f.hasKit() {
-		return []nextStepMessage{
-			{stepMove, "Without the kit, backups need a new vault. This carries everything into one:", commandOf([]string{"vault", "move"}, which)},
-			{stepSetup, resumeText, commandOf([]string{"setup"}, which)},
+		return []messages.NextStep{
+			{Kind: stepMove, Text: "Without the kit, backups need a new vault. This carries everything into one:", Command: commandOf([]string{"vault", "move"}, which)},
+			{Kind: stepSetup, Text: resumeText, Command: commandOf([]string{"setup"}, which)},
 		}
 	}
 	where := repeated("--store", f.store...)
 	if len(where) == 0 {
 		where = repeated("--bootstrap", f.bootstrap...)
 	}
-	return []nextStepMessage{{stepSetup, resumeText, commandOf([]string{"setup"}, f.kitFlag(), where, which)}}
+	return []messages.NextStep{{Kind: stepSetup, Text: resumeText, Command: commandOf([]string{"setup"}, f.kitFlag(), where, which)}}
 }
 
 // stoppedSteps follow a recovery from a vault without a quorum. Setup saves today's files before it carries the history.
-func (f recoverFlags) stoppedSteps(st move.Stoppage, which []string) (steps []nextStepMessage) {
+func (f recoverFlags) stoppedSteps(st move.Stoppage, which []string) (steps []messages.NextStep) {
 	text := "The vault can be read, but " + st.String() + ". If the nodes of " + prose.Some(st.Silent) + " are only off, have them started. "
 	if st.MustJoin {
-		steps = append(steps, nextStepMessage{stepJoin, text + "A new vault needs a place in the network. If you have your node's saved keys, skip this step: setup asks for them. " +
-			"Otherwise ask an operator for an invitation, and run:", move.Joining().Command.String()})
+		steps = append(steps, messages.NextStep{Kind: stepJoin, Text: text + "A new vault needs a place in the network. If you have your node's saved keys, skip this step: setup asks for them. " +
+			"Otherwise ask an operator for an invitation, and run:", Command: move.Joining().Command.String()})
 		text = ""
 	}
 	how := []string{"--move"}
@@ -115,11 +107,11 @@ func (f recoverFlags) stoppedSteps(st move.Stoppage, which []string) (steps []ne
 	} else {
 		text += "If the quorum returns, run holdfast vault move first. Otherwise setup makes the new vault. "
 	}
-	return append(steps, nextStepMessage{stepSetup, text + resumeText, commandOf([]string{"setup"}, how, which)})
+	return append(steps, messages.NextStep{Kind: stepSetup, Text: text + resumeText, Command: commandOf([]string{"setup"}, how, which)})
 }
 
 // copySteps follow a recovery from an off-site copy. They propose the kit's disks for the new store.
-func (f offlineFlags) copySteps(c *fromcopy.Copy) []nextStepMessage {
+func (f offlineFlags) copySteps(c *fromcopy.Copy) []messages.NextStep {
 	holdsStore := func(dir string) bool { _, err := os.Stat(seats.Folder{Path: dir}.Dir()); return err == nil }
 	disks, which := f.plan.secrets.Kit.Disks, "Mount empty disks at the folders of --store, or name others."
 	if len(disks) == 0 || slices.ContainsFunc(disks, holdsStore) {
@@ -135,16 +127,16 @@ func (f offlineFlags) copySteps(c *fromcopy.Copy) []nextStepMessage {
 	size := prose.FormatSize(c.SizeWithout(nil)*seats.Count/seats.Readable + reserve)
 	text := "The backups need a new store of about " + size + ". " + which + " "
 	if f.hasKit() {
-		return []nextStepMessage{{stepSetup, text + resumeText, commandOf([]string{"setup"}, f.kitFlag(), from)}}
+		return []messages.NextStep{{Kind: stepSetup, Text: text + resumeText, Command: commandOf([]string{"setup"}, f.kitFlag(), from)}}
 	}
-	return []nextStepMessage{
-		{stepMove, text + "This fills it:", commandOf([]string{"vault", "move"}, repeated("--share", f.shares...), from)},
-		{stepSetup, resumeText, commandOf([]string{"setup"})},
+	return []messages.NextStep{
+		{Kind: stepMove, Text: text + "This fills it:", Command: commandOf([]string{"vault", "move"}, repeated("--share", f.shares...), from)},
+		{Kind: stepSetup, Text: resumeText, Command: commandOf([]string{"setup"})},
 	}
 }
 
 // newVaultSteps follow a recovery from the disks of dead nodes, whose vault takes no more backups.
-func (p *plan) newVaultSteps() []nextStepMessage {
+func (p *plan) newVaultSteps() []messages.NextStep {
 	var paths []string
 	for _, s := range p.sources {
 		if s.chosen {
@@ -155,5 +147,5 @@ func (p *plan) newVaultSteps() []nextStepMessage {
 		paths = []string{"PATH"}
 	}
 	text := "If these disks will not run again, the backups need a new vault. For DIR, name an empty folder:"
-	return []nextStepMessage{{stepSetup, text, commandOf([]string{"setup"}, paths, []string{"--store", "DIR"})}}
+	return []messages.NextStep{{Kind: stepSetup, Text: text, Command: commandOf([]string{"setup"}, paths, []string{"--store", "DIR"})}}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -26,10 +27,10 @@ type plan struct {
 	secrets  access.Secrets
 
 	prepared, restored bool
-	sources            []source           // files and folders, the outer ones first
-	dumps              []source           // the newest first
-	machines           []settings.Machine // also those that were replaced
-	steps              []nextStepMessage  // that come before setup
+	sources            []source            // files and folders, the outer ones first
+	dumps              []source            // the newest first
+	machines           []settings.Machine  // also those that were replaced
+	steps              []messages.NextStep // that come before setup
 }
 
 const restoredFiles = "the restored files"

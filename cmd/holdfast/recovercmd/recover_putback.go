@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
@@ -261,5 +262,5 @@ func (p *plan) offerPutBack(places []string) {
 		}
 		offered, words = append(offered, s.old), append(words, "--put-back", name)
 	}
-	p.steps = slices.Insert(p.steps, 0, nextStepMessage{stepPutBack, "To put the files back, check these old paths, and run:", shell.Words(words...)})
+	p.steps = slices.Insert(p.steps, 0, messages.NextStep{Kind: stepPutBack, Text: "To put the files back, check these old paths, and run:", Command: shell.Words(words...)})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/typed"
@@ -22,23 +23,13 @@ import (
 // ErrAfterLoss ends a restore that has left that choice to the user.
 var ErrAfterLoss = errors.New("the latest snapshot was made after a sudden loss of data, so no existing file was replaced or deleted")
 
-// lossChoiceMessage is printed by restore and recover if latest follows a sudden loss, and so has replaced and deleted nothing.
-type lossChoiceMessage struct {
-	Snapshots     []string `json:"snapshot_ids"`             // that follow a loss
-	Before        []string `json:"before_ids"`               // the last ones before it, unless they were deleted
-	CommandBefore string   `json:"command_before,omitempty"` // for sh; it restores the state before the loss
-	CommandAfter  string   `json:"command_after"`            // for sh; it restores the state after the loss
-}
-
-func (lossChoiceMessage) MessageType() string { return "loss_choice" }
-
 // tellLossChoice prints both commands, also for a quiet restore.
 func (r *Restoring) tellLossChoice(out restore.Outcome) {
 	losses := out.Losses
 	if len(losses) == 0 {
 		return
 	}
-	m := lossChoiceMessage{Before: []string{}}
+	m := messages.LossChoice{Before: []string{}}
 	for _, l := range losses {
 		m.Snapshots = append(m.Snapshots, l.Newest.ID())
 		if l.Last.Open && !slices.Contains(m.Before, l.Last.ID()) {

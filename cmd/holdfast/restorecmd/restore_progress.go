@@ -5,6 +5,7 @@ import (
 	"context"
 	"sync/atomic"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/snapshot"
@@ -37,19 +38,6 @@ func (h *acrossHosts) pass(snap catalog.Snapshot) {
 	}
 }
 
-// restoreStatusMessage is printed by restore and recover while they write files.
-type restoreStatusMessage struct {
-	progress.StatusMessage
-	FilesRestored int64 `json:"files_restored"`
-	TotalFiles    int64 `json:"total_files"`
-	BytesRestored int64 `json:"bytes_restored"`
-	FilesSkipped  int64 `json:"files_skipped"`
-	BytesSkipped  int64 `json:"bytes_skipped"`
-}
-
-// MessageType implements cli.Message.
-func (restoreStatusMessage) MessageType() string { return "status" }
-
 // showProgress shows what a pass counts, until stop is called.
 func (r *Restoring) showProgress(ctx context.Context, p restore.Pass) (stop func()) {
 	if r.Verbose > 1 && !r.JSON { // bars would be drawn over the names
@@ -61,9 +49,9 @@ func (r *Restoring) showProgress(ctx context.Context, p restore.Pass) (stop func
 	}
 	files, bytes, measured := extent(ctx, p.Data, p.Snapshot, p.Path, o)
 	done := func() int64 { return all.bytesDone + o.Counters.Passed() }
-	bars := progress.Start(ctx, r.App, []progress.Stage{{Name: "fetch", Done: done, Total: func() int64 { return cmp.Or(all.bytes, bytes()) }}}, func(m progress.StatusMessage) cli.Message {
-		return restoreStatusMessage{
-			StatusMessage: m, FilesRestored: all.filesDone + o.Counters.Files.Load(), TotalFiles: cmp.Or(all.files, files()),
+	bars := progress.Start(ctx, r.App, []progress.Stage{{Name: "fetch", Done: done, Total: func() int64 { return cmp.Or(all.bytes, bytes()) }}}, func(m messages.Status) cli.Message {
+		return messages.RestoreStatus{
+			Status: m, FilesRestored: all.filesDone + o.Counters.Files.Load(), TotalFiles: cmp.Or(all.files, files()),
 			BytesRestored: done() - o.Counters.SkippedBytes.Load(), FilesSkipped: o.Counters.Skipped.Load(), BytesSkipped: o.Counters.SkippedBytes.Load(),
 		}
 	})

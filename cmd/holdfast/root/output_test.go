@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/cmd/holdfast/exit"
@@ -24,7 +25,7 @@ type timesMessage struct {
 func (timesMessage) MessageType() string { return "snapshot" }
 
 type filesMessage struct {
-	progress.StatusMessage
+	messages.Status
 	Files int `json:"files_done"`
 }
 
@@ -97,7 +98,7 @@ func TestProgress(t *testing.T) {
 	total.Store(1 << 20)
 	stages := []progress.Stage{{Name: "read", Done: done.Load, Total: total.Load}, {Name: "place", Done: done.Load, Total: func() int64 { return 0 }}}
 	a, out, stderr := clitest.New()
-	p := progress.Start(t.Context(), a, stages, func(m progress.StatusMessage) cli.Message { return filesMessage{m, 3} })
+	p := progress.Start(t.Context(), a, stages, func(m messages.Status) cli.Message { return filesMessage{m, 3} })
 	p.Show() // into a pipe
 	p.Close()
 	if got := stderr.String(); !strings.HasPrefix(got, "holdfast: read  50%  512 KiB / 1.00 MiB") || strings.Contains(got, "\x1b") || out.Len() > 0 {
@@ -105,7 +106,7 @@ func TestProgress(t *testing.T) {
 	}
 	a, out, stderr = clitest.New()
 	a.JSON = true
-	p = progress.Start(t.Context(), a, stages, func(m progress.StatusMessage) cli.Message { return filesMessage{m, 3} })
+	p = progress.Start(t.Context(), a, stages, func(m messages.Status) cli.Message { return filesMessage{m, 3} })
 	p.Stop()
 	p.Wait.Wait()
 	p.Show()

@@ -3,6 +3,7 @@ package servecmd
 import (
 	"runtime"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/accesskeys"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/system/shell"
@@ -11,26 +12,16 @@ import (
 // region is what clients are told. The endpoint accepts any.
 const region = "us-east-1"
 
-// keyAddedMessage is printed by s3 key add, and by the first serve s3, s3 service install or demo --s3.
-type keyAddedMessage struct {
-	keyMessage
-	Secret   string `json:"secret_access_key,omitempty"` // unless it was given with --secret-file
-	Endpoint string `json:"endpoint"`
-	Region   string `json:"region"`
-}
-
-func (keyAddedMessage) MessageType() string { return "s3_key_added" }
-
 // printKey prints what a client needs. A key without its secret is only confirmed.
 func printKey(a *cli.App, k accesskeys.Key, endpoint string) error {
-	m := keyAddedMessage{messageOf(k), k.Secret, endpoint, region}
+	m := messages.KeyAdded{AccessKey: messageOf(k), Secret: k.Secret, Endpoint: endpoint, Region: region}
 	switch {
 	case a.JSON:
 		a.Emit(m)
 	case k.Secret == "":
-		a.Printf("added access key %s (%s) with the rights: %s\n", k.Name, k.ID, m.rights())
+		a.Printf("added access key %s (%s) with the rights: %s\n", k.Name, k.ID, rightsOf(m.AccessKey))
 	default:
-		a.Printf("# access key %s, with the rights: %s\n# the secret is shown only this once\n", k.Name, m.rights())
+		a.Printf("# access key %s, with the rights: %s\n# the secret is shown only this once\n", k.Name, rightsOf(m.AccessKey))
 		printVariables(a, k.ID, k.Secret, endpoint)
 		a.Printf("# then try: aws --endpoint-url %s s3 %s\n", shell.Quote(endpoint), firstCommand(k))
 	}

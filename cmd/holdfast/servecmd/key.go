@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/accesskeys"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -30,28 +31,8 @@ const (
 		"MINIO_SECRET_KEY MINIO_ROOT_PASSWORD"
 )
 
-// keyMessage is printed by s3 key list for each access key, by s3 key change, and by s3 key remove as "s3_key_removed".
-type keyMessage struct {
-	Name          string   `json:"name"`
-	ID            string   `json:"access_key_id"`
-	Allow         []string `json:"allow"`
-	CreateBuckets bool     `json:"create_buckets"`
-	Revoked       []string `json:"revoked,omitempty"` // derived keys, each as an ID, or as a time and BUCKET/PREFIX/
-
-	NoDerivedLocks bool `json:"no_derived_locks,omitempty"` // its derived keys set no lock beyond a bucket's default
-
-	removed bool
-}
-
-func (m keyMessage) MessageType() string {
-	if m.removed {
-		return "s3_key_removed"
-	}
-	return "s3_key"
-}
-
-func messageOf(k accesskeys.Key) keyMessage {
-	m := keyMessage{Name: k.Name, ID: k.ID, Allow: []string{}, CreateBuckets: k.CreateBuckets, Revoked: k.Revocations(), NoDerivedLocks: k.NoDerivedLocks}
+func messageOf(k accesskeys.Key) messages.AccessKey {
+	m := messages.AccessKey{Name: k.Name, ID: k.ID, Allow: []string{}, CreateBuckets: k.CreateBuckets, Revoked: k.Revocations(), NoDerivedLocks: k.NoDerivedLocks}
 	for _, r := range k.Rights {
 		m.Allow = append(m.Allow, r.String())
 	}
@@ -59,7 +40,7 @@ func messageOf(k accesskeys.Key) keyMessage {
 }
 
 // rights returns what a key may do, as the flags of key add say it.
-func (m keyMessage) rights() string {
+func rightsOf(m messages.AccessKey) string {
 	all := append([]string{}, m.Allow...)
 	if m.CreateBuckets {
 		all = append(all, "create-buckets")
@@ -300,7 +281,7 @@ func printKeys(a *cli.App, all []accesskeys.Key) {
 	}
 	a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  RIGHTS", name, "NAME", id, "ACCESS KEY ID"))
 	for _, k := range all {
-		a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  %s", name, k.Name, id, k.ID, messageOf(k).rights()))
+		a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  %s", name, k.Name, id, k.ID, rightsOf(messageOf(k))))
 	}
 }
 
@@ -332,7 +313,7 @@ func keyRemove(a *cli.App) *cobra.Command {
 				return explainKeys(err)
 			}
 			if m := messageOf(k); a.JSON {
-				m.removed = true
+				m.Removed = true
 				a.Emit(m)
 			} else {
 				a.Printf("removed access key %s (%s)\n", k.Name, k.ID)

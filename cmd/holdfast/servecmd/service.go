@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
@@ -19,26 +20,6 @@ import (
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/timer"
 )
-
-// serviceMessage is printed by s3 service install, and by ipfs service install as "ipfs_service", once the gateway is ready, or at the end of a dry run.
-type serviceMessage struct {
-	Vault     string `json:"vault"`
-	Unit      string `json:"unit"`
-	Scheduler string `json:"scheduler"`
-	Endpoint  string `json:"endpoint,omitempty"`
-	Log       string `json:"log"`     // says where the log is
-	Lasting   bool   `json:"lasting"` // the gateway starts after a reboot without a login; false in a dry run
-	DryRun    bool   `json:"dry_run"`
-
-	door string
-}
-
-func (m serviceMessage) MessageType() string {
-	if m.door == gateway.IPFSDoor {
-		return "ipfs_service"
-	}
-	return "s3_service"
-}
 
 // serviceRemovedMessage is printed by s3 service remove, and by ipfs service remove as "ipfs_service_removed".
 type serviceRemovedMessage struct {
@@ -149,7 +130,7 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	if err != nil {
 		return err
 	}
-	m := serviceMessage{Vault: c.Name, Unit: s.Name, Scheduler: string(in.Scheduler), Log: in.Scheduler.ServiceLog(s.Service), DryRun: in.Dry, door: in.protocol.name}
+	m := messages.GatewayService{Vault: c.Name, Unit: s.Name, Scheduler: string(in.Scheduler), Log: in.Scheduler.ServiceLog(s.Service), DryRun: in.Dry, Door: in.protocol.name}
 	if !in.Dry {
 		return in.install(ctx, a, c, s, m)
 	}
@@ -163,7 +144,7 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	return nil
 }
 
-func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Config, s unattended.Service, m serviceMessage) error {
+func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Config, s unattended.Service, m messages.GatewayService) error {
 	if err := in.checkFiles(a); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/move"
 	"holdfast/app/setup"
 	"holdfast/bucket/table"
@@ -47,10 +48,10 @@ type mover struct {
 	move  *move.Move
 	shown string // the strict holds and locks that were listed last
 
-	copy     *fromcopy.Copy // nil unless it is the source
-	needed   []ident.CID    // its segments that are carried
-	ofSetup  bool           // setup goes on afterwards
-	forSetup []todoJSON     // what setup is to list at its end
+	copy     *fromcopy.Copy  // nil unless it is the source
+	needed   []ident.CID     // its segments that are carried
+	ofSetup  bool            // setup goes on afterwards
+	forSetup []messages.Todo // what setup is to list at its end
 
 	retry       remedy.Command // goes on with the move; nil if the typed command does
 	toldDeleted move.Deleted   // by an earlier pass of this run

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/app/move"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -116,7 +117,7 @@ func (m *mover) conclude(undone []string) error {
 	for _, advice := range move.Stranded(m.plan.Home, m.plan.Name) {
 		m.session.Warn("%s", advice)
 	}
-	var todo []todoJSON
+	var todo []messages.Todo
 	if m.copy == nil {
 		m.session.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.",
 			m.plan.Name, m.plan.Name)
@@ -213,8 +214,10 @@ func (m *mover) isReplaced(d move.Device) bool {
 	return slices.ContainsFunc(record.Machines, func(l resume.Lost) bool { return l.IsGone() && l.Device == d.Key })
 }
 
-func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
-	add := func(kind, text string, items ...string) { all = append(all, todoJSON{kind, text, prose.ListOf(items)}) }
+func (m *mover) todoAfter(r move.Result, undone []string) (all []messages.Todo) {
+	add := func(kind, text string, items ...string) {
+		all = append(all, messages.Todo{Kind: kind, Message: text, Items: prose.ListOf(items)})
+	}
 	for _, text := range undone {
 		add("fix_switch", "Fix this: "+text+".")
 	}

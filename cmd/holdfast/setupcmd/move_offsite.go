@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"holdfast/app/messages"
 	"holdfast/app/move"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/access"
@@ -126,7 +127,7 @@ func (m *mover) checkKitIsNewest() error {
 }
 
 // setInterimAside lets the filled vault take the place of one that a gateway has begun while the copy could not be asked.
-func (m *mover) setInterimAside() (todo []todoJSON) {
+func (m *mover) setInterimAside() (todo []messages.Todo) {
 	names, _ := m.plan.Home.Names() // the move has listed them
 	for _, name := range names {
 		asked, found, _ := destination.AskedOf(m.plan.Home, name) // a damaged note proves nothing
@@ -137,8 +138,8 @@ func (m *mover) setInterimAside() (todo []todoJSON) {
 		if err := m.plan.Home.SetAside(name, true); err != nil {
 			m.session.Warn("the gateway needs --vault %s from now on: %v", m.plan.Name, err)
 		}
-		todo = append(todo, todoJSON{"restart", "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
-			[]string{"holdfast bucket list --vault " + name}})
+		todo = append(todo, messages.Todo{Kind: "restart", Message: "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
+			Items: []string{"holdfast bucket list --vault " + name}})
 	}
 	return todo
 }
@@ -249,7 +250,7 @@ func (m *mover) roomInStore(stored int64) (needs []room.Need) {
 }
 
 // concludeCopy is the end of a move from a copy.
-func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
+func (m *mover) concludeCopy(r move.Result, undone []string) []messages.Todo {
 	m.session.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.plan.Name)
 	if m.move.HasOld() {
 		m.session.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
@@ -260,7 +261,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []todoJSON {
 	m.session.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
 	todo := m.setInterimAside()
 	add := func(kind, text string, items ...string) {
-		todo = append(todo, todoJSON{kind, text, prose.ListOf(items)})
+		todo = append(todo, messages.Todo{Kind: kind, Message: text, Items: prose.ListOf(items)})
 	}
 	for _, text := range undone {
 		add("fix_switch", "Fix this: "+text+".")

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/app/move"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -27,35 +28,13 @@ import (
 
 const leaveHistoryFlag = "leave-history"
 
-// moveRoomMessage is printed by vault move if the nodes have no room for everything. Its sizes are before redundancy.
-type moveRoomMessage struct {
-	Needs     int64           `json:"bytes_needed"`
-	Free      int64           `json:"bytes_free"`
-	Offer     int64           `json:"bytes_to_offer"` // by each operator of limited_by, beyond its present offer
-	LimitedBy []string        `json:"limited_by"`
-	Snapshots []unfitJSON     `json:"snapshots"` // that would stay behind, like the rest
-	States    []heldStateJSON `json:"held_states"`
-	Buckets   []string        `json:"buckets"`
-	Locks     []locksJSON     `json:"locks"`
-}
-
-func (moveRoomMessage) MessageType() string { return "move_room" }
-
-type unfitJSON struct {
-	ID          string    `json:"id"`
-	Time        cli.Time  `json:"time,omitzero"`
-	Device      string    `json:"device"`
-	HeldUntil   *cli.Time `json:"held_until,omitzero"`
-	StrictUntil *cli.Time `json:"strict_until,omitzero"`
-}
-
-func roomMessageOf(s move.Shortage) moveRoomMessage {
-	j := moveRoomMessage{
+func roomMessageOf(s move.Shortage) messages.MoveRoom {
+	j := messages.MoveRoom{
 		Needs: s.Needs, Free: s.Free, Offer: s.ToOffer(s.Lacks(s.Needs)), LimitedBy: prose.ListOf(s.LimitedBy),
-		Snapshots: []unfitJSON{}, States: statesOf(s.States), Buckets: []string{}, Locks: []locksJSON{},
+		Snapshots: []messages.UnfitSnapshot{}, States: statesOf(s.States), Buckets: []string{}, Locks: []messages.Locks{},
 	}
 	for _, u := range s.Snapshots {
-		j.Snapshots = append(j.Snapshots, unfitJSON{u.ID(), cli.Time(u.When()), u.Device, cli.TimeIfSet(u.HeldUntil), cli.TimeIfSet(u.StrictUntil)})
+		j.Snapshots = append(j.Snapshots, messages.UnfitSnapshot{ID: u.ID(), Time: cli.Time(u.When()), Device: u.Device, HeldUntil: cli.TimeIfSet(u.HeldUntil), StrictUntil: cli.TimeIfSet(u.StrictUntil)})
 	}
 	if s.Buckets == nil {
 		return j
@@ -208,7 +187,7 @@ func shortageLines(s move.Shortage) (lines []string) {
 
 // endOfOld returns the last steps of a move: how the old vault's space comes back, or why it must not yet.
 // Whether an off-site copy makes up for a gap is left to status.
-func (m *mover) endOfOld(r move.Result) []todoJSON {
+func (m *mover) endOfOld(r move.Result) []messages.Todo {
 	old, _ := oldvault.Finished(m.plan.Home, m.move.Old)
 	var writes oldvault.Writes
 	if old.Carried != nil {
@@ -221,12 +200,12 @@ func (m *mover) endOfOld(r move.Result) []todoJSON {
 		if m.isOnOwnDisks() {
 			keep = "Keep the old kit and the old vault"
 		}
-		return []todoJSON{{"keep_old_vault", keep + ", because " + gap.Why + ". This says how to go on:", check}}
+		return []messages.Todo{{Kind: "keep_old_vault", Message: keep + ", because " + gap.Why + ". This says how to go on:", Items: check}}
 	case r.Behind.Quorum:
-		return []todoJSON{{"end_old", "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:", check}}
+		return []messages.Todo{{Kind: "end_old", Message: "Then end the old vault, which still takes space, and keep the old kit until that is done. This says how:", Items: check}}
 	case r.Thin || m.isOnOwnDisks() || m.wasDone:
-		return []todoJSON{{"end_old", "Keep the old kit until then. Afterwards this says how to end the old vault:", check}}
+		return []messages.Todo{{Kind: "end_old", Message: "Keep the old kit until then. Afterwards this says how to end the old vault:", Items: check}}
 	}
 	evict := oldvault.Eviction(m.move.Old)
-	return []todoJSON{{"evict_old", "The new vault has everything. To get the old vault's space back, " + evict.Text + ":", []string{evict.Command.String()}}}
+	return []messages.Todo{{Kind: "evict_old", Message: "The new vault has everything. To get the old vault's space back, " + evict.Text + ":", Items: []string{evict.Command.String()}}}
 }

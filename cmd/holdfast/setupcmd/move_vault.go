@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/app/move"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
@@ -119,7 +120,7 @@ func (m *mover) confirmRules(ctx context.Context, old ledger.Charter, limit time
 	guarded := move.GuardsOperators(m.plan, old)
 	m.showRules(limit, guarded)
 	if m.session.JSON {
-		m.session.Emit(moveVaultMessage{*m.session.vaultJSON(), int64(limit / time.Second), guarded})
+		m.session.Emit(messages.MoveVault{NewVault: *m.session.vaultJSON(), StrictHolds: int64(limit / time.Second), Guarded: guarded})
 	}
 	if m.session.timers.Dry {
 		return errPlanned

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -18,28 +19,22 @@ import (
 	"holdfast/store/seats"
 )
 
-// question is one that this run has to settle, and that no flag has answered.
-type question struct {
-	ID    string `json:"id"`    // operators, guardians, kit, schedule, notify or times
-	Flags string `json:"flags"` // that answer it, in words
-}
-
-func (s *session) openQuestions() []question {
+func (s *session) openQuestions() []messages.Question {
 	var times []string
 	for _, t := range waitingTimes {
 		if !s.given(t.flag) {
 			times = append(times, "--"+t.flag)
 		}
 	}
-	worded := map[setup.Question]question{
-		setup.AskOperators: {"operators", "--operator"},
-		setup.AskGuardians: {"guardians", "--guardian or --no-guardians"},
-		setup.AskKit:       {"kit", "--kit"},
-		setup.AskSchedule:  {"schedule", "--schedule or --no-schedule"},
-		setup.AskNotify:    {"notify", "--mail, --webhook, --exec or --no-notify"},
-		setup.AskTimes:     {"times", strings.Join(times, ", ")},
+	worded := map[setup.Question]messages.Question{
+		setup.AskOperators: {ID: "operators", Flags: "--operator"},
+		setup.AskGuardians: {ID: "guardians", Flags: "--guardian or --no-guardians"},
+		setup.AskKit:       {ID: "kit", Flags: "--kit"},
+		setup.AskSchedule:  {ID: "schedule", Flags: "--schedule or --no-schedule"},
+		setup.AskNotify:    {ID: "notify", Flags: "--mail, --webhook, --exec or --no-notify"},
+		setup.AskTimes:     {ID: "times", Flags: strings.Join(times, ", ")},
 	}
-	open := []question{}
+	open := []messages.Question{}
 	for _, q := range s.plan.Questions() {
 		open = append(open, worded[q])
 	}

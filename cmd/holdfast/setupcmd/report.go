@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/internal/system/shell"
@@ -31,7 +32,7 @@ type report struct {
 	saved  bool     // every job has a snapshot
 	idle   bool     // the timers are installed, and their scheduler does not run
 	broken []string // the steps that have failed, apart from the backup
-	left   []todoJSON
+	left   []messages.Todo
 }
 
 func (s *session) step(name string, st state, format string, args ...any) {
@@ -51,7 +52,7 @@ func (s *session) failed(name, verdict string, err error, cure ...string) {
 }
 
 func (s *session) todo(kind, text string, items ...string) {
-	s.left = append(s.left, todoJSON{kind, text, prose.ListOf(items)})
+	s.left = append(s.left, messages.Todo{Kind: kind, Message: text, Items: prose.ListOf(items)})
 }
 
 // namedConfig returns holdfast.toml if it is not in its usual place.
@@ -83,9 +84,9 @@ func (s *installer) conclude(err error) error {
 	}
 	err = cmp.Or(err, s.copyLacks)
 	if s.session.JSON {
-		s.session.Emit(endMessage{
+		s.session.Emit(messages.SetupEnd{
 			Name: s.plan.Name, Vault: s.plan.ID.String(), Complete: err == nil, Saved: s.session.saved, Config: s.plan.Draft.File,
-			Jobs: prose.ListOf(s.plan.JobNames), Todo: append([]todoJSON{}, s.session.left...),
+			Jobs: prose.ListOf(s.plan.JobNames), Todo: append([]messages.Todo{}, s.session.left...),
 		})
 		return err
 	}
@@ -94,7 +95,7 @@ func (s *installer) conclude(err error) error {
 	} else {
 		s.session.line("")
 	}
-	isOpen := func(t todoJSON) bool {
+	isOpen := func(t messages.Todo) bool {
 		return t.Kind == todoNotResumed || t.Kind == todoNoJob || t.Kind == todoSuddenLoss || t.Kind == todoUnfinished
 	}
 	if err == nil && !slices.ContainsFunc(s.session.left, isOpen) {
@@ -113,7 +114,7 @@ func (s *installer) conclude(err error) error {
 	return err
 }
 
-func (s *session) showTodo(all []todoJSON) {
+func (s *session) showTodo(all []messages.Todo) {
 	for i, t := range all {
 		s.say("%d. %s", i+1, t.Message)
 		for _, item := range t.Items {
@@ -123,7 +124,7 @@ func (s *session) showTodo(all []todoJSON) {
 }
 
 // papersLeft says what to do with the kit and the cards, by the files that are there now. It asks no node.
-func (s *session) papersLeft() []todoJSON {
+func (s *session) papersLeft() []messages.Todo {
 	p, err := s.plan.Home.Load(s.writtenVault())
 	if err != nil || p.Vault != s.plan.Written.Vault {
 		return nil
@@ -135,18 +136,18 @@ func (s *session) papersLeft() []todoJSON {
 	return s.papersOf(charter)
 }
 
-func (s *session) papersOf(charter ledger.Charter) (all []todoJSON) {
+func (s *session) papersOf(charter ledger.Charter) (all []messages.Todo) {
 	if files := s.plan.Written.Files(); len(files) > 0 {
 		what := "the kit"
 		if files[0] == paper.PagePath(s.plan.Written.File) {
 			what = "the kit's page"
 		}
 		all = append(all,
-			todoJSON{"print_kit", "Print " + what + ", and keep it in another building:", files[:1]},
-			todoJSON{"delete_kit", "Then remove these secret files with \"holdfast vault paper --printed\":", files})
+			messages.Todo{Kind: "print_kit", Message: "Print " + what + ", and keep it in another building:", Items: files[:1]},
+			messages.Todo{Kind: "delete_kit", Message: "Then remove these secret files with \"holdfast vault paper --printed\":", Items: files})
 	}
 	if cards := s.plan.Written.Cards(s.plan.Name, charter); len(cards) > 0 {
-		all = append(all, todoJSON{"hand_out_cards", "Give each guardian their card, which says what to do:", cards})
+		all = append(all, messages.Todo{Kind: "hand_out_cards", Message: "Give each guardian their card, which says what to do:", Items: cards})
 	}
 	return all
 }

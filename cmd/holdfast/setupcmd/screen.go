@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
@@ -85,11 +86,11 @@ func urgency(kind string) int {
 
 // showNextSteps lists what is left, gravest first. The two steps for the kit are shown as one.
 func (s *installer) showNextSteps() {
-	steps := slices.DeleteFunc(slices.Clone(s.session.left), func(t todoJSON) bool {
+	steps := slices.DeleteFunc(slices.Clone(s.session.left), func(t messages.Todo) bool {
 		comesWithSchedule := t.Kind == "run_drill" && slices.Contains(s.session.broken, "schedule")
 		return t.Kind == "delete_kit" || comesWithSchedule
 	})
-	slices.SortStableFunc(steps, func(a, b todoJSON) int { return cmp.Compare(urgency(a.Kind), urgency(b.Kind)) })
+	slices.SortStableFunc(steps, func(a, b messages.Todo) int { return cmp.Compare(urgency(a.Kind), urgency(b.Kind)) })
 	if len(steps) > 0 {
 		s.session.say("What you still have to do:")
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health/timeralarm"
 	"holdfast/internal/prose"
@@ -52,7 +53,7 @@ func (s *installer) cannotLinger(ctx context.Context, why error) {
 
 // todoOnce is todo for a step that each job repeats.
 func (s *installer) todoOnce(kind, text string, items ...string) {
-	if !slices.ContainsFunc(s.session.left, func(t todoJSON) bool { return t.Kind == kind }) {
+	if !slices.ContainsFunc(s.session.left, func(t messages.Todo) bool { return t.Kind == kind }) {
 		s.session.todo(kind, text, items...)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -16,16 +17,9 @@ import (
 	"holdfast/p2p/network/pass"
 )
 
-// storeFolderJSON is a folder of this machine's own store.
-type storeFolderJSON struct {
-	Path  string `json:"path"`
-	Disk  int    `json:"disk"` // folders on one device have the same number
-	Seats int    `json:"seats"`
-}
-
-func (s *session) storeJSON() (all []storeFolderJSON) {
+func (s *session) storeJSON() (all []messages.StoreFolder) {
 	for _, f := range s.plan.Own.Folders {
-		all = append(all, storeFolderJSON{f.Path, f.Disk, len(s.plan.Own.In(f))})
+		all = append(all, messages.StoreFolder{Path: f.Path, Disk: f.Disk, Seats: len(s.plan.Own.In(f))})
 	}
 	return all
 }

@@ -3,6 +3,7 @@ package statuscmd
 import (
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/app/space"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
@@ -47,7 +48,7 @@ type statusMessage struct {
 	DrillAlarm bool                   `json:"drill_alarm"`         // a drill has failed or is overdue
 	Jobs       []announce.JobMessage  `json:"jobs"`                // of this machine
 	Ends       []cli.End              `json:"ends"`                // certificates, allowances and grants that have expired, or will soon
-	WaysOn     []cli.Way              `json:"ways_on,omitempty"`   // what can be done if too few members vote
+	WaysOn     []messages.Way         `json:"ways_on,omitempty"`   // what can be done if too few members vote
 	Network    *networkDue            `json:"network,omitempty"`   // in a closed network
 	Buckets    *bucketState           `json:"buckets,omitempty"`   // if the vault has some
 	Offsite    []copyJSON             `json:"offsite,omitempty"`   // the copies, the best first
@@ -60,7 +61,7 @@ type statusMessage struct {
 
 func (statusMessage) MessageType() string { return "vault_status" }
 
-func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way) statusMessage {
+func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []messages.Way) statusMessage {
 	ch, st, standing := s.Replica.Charter(), v.Status, v.Standing
 	proof := proofFieldsOf(st, standing)
 	proof.Room.roomState = roomStateOf(st.Capacity)
@@ -165,8 +166,8 @@ func roomStateOf(c status.Capacity) *roomState {
 
 // networkDue is what a closed network asks of the charter.
 type networkDue struct {
-	Urgent bool      `json:"urgent"` // it is worth fetching the kit for vault change --follow-network
-	Due    []cli.Due `json:"due"`    // without what the owner has declined
+	Urgent bool           `json:"urgent"` // it is worth fetching the kit for vault change --follow-network
+	Due    []messages.Due `json:"due"`    // without what the owner has declined
 }
 
 // networkDueOf returns nil in an open network.

@@ -1,11 +1,10 @@
 package vaultcmd
 
 import (
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/vaulttext"
-	"holdfast/ledger"
-	"holdfast/vault/holders"
 )
 
 // createdMessage is printed by vault create.
@@ -23,7 +22,7 @@ type createdMessage struct {
 	Kit       string   `json:"kit"`    // the file of the recovery kit
 	Device    string   `json:"device"` // this machine's key
 
-	LeftOut []unusableJSON `json:"left_out"` // operators that were listed or found, and take no shards
+	LeftOut []messages.Unusable `json:"left_out"` // operators that were listed or found, and take no shards
 	*paperFiles
 }
 
@@ -32,25 +31,10 @@ func (createdMessage) MessageType() string { return "initialized" }
 // unusableMessage is printed by vault create and vault change, on standard error, if they fail and some
 // operators cannot be used.
 type unusableMessage struct {
-	Operators []unusableJSON `json:"operators"`
+	Operators []messages.Unusable `json:"operators"`
 }
 
 func (unusableMessage) MessageType() string { return "unusable_operators" }
-
-type unusableJSON struct {
-	Operator string           `json:"operator"` // its key
-	Name     string           `json:"name"`     // empty if no node of it was found
-	Reason   holders.Obstacle `json:"reason"`   // not_found, unreachable, no_space, draining, away, certificate_expired or too_old
-	Message  string           `json:"message"`
-}
-
-type voidedJSON struct {
-	Request   string             `json:"request"`
-	Kind      ledger.RequestKind `json:"kind"`      // release, expiry or charter
-	Subject   string             `json:"subject"`   // what it asked for
-	Approvals int                `json:"approvals"` // that it had
-	Again     string             `json:"ask_again"` // how to make it anew
-}
 
 // paperMessage is printed by vault paper.
 type paperMessage struct {
@@ -63,29 +47,6 @@ func (paperMessage) MessageType() string { return "paper" }
 type paperFiles struct {
 	Page  string   `json:"page"`  // the file of the kit's page for printing
 	Cards []string `json:"cards"` // the files of the guardians' cards
-}
-
-// charterMessage is printed by vault change.
-type charterMessage struct {
-	State   string       `json:"state"` // done, requested or waits
-	Number  int64        `json:"number"`
-	Charter string       `json:"charter"` // the charter's CID
-	Version int64        `json:"charter_version"`
-	Lowers  []string     `json:"lowers"` // how the change lowers protection
-	Request string       `json:"request,omitempty"`
-	Rescue  *rescueVotes `json:"rescue,omitempty"` // if too few members have their votes for a quorum
-
-	Voided   []voidedJSON   `json:"voided,omitempty"`   // open requests that the new charter has voided
-	Unusable []unusableJSON `json:"unusable,omitempty"` // new operators that take no shards now
-}
-
-func (charterMessage) MessageType() string { return "charter" }
-
-type rescueVotes struct {
-	Lost    []string `json:"votes_lost"` // the members that have lost them
-	Kept    int      `json:"votes_kept"`
-	Needed  int      `json:"votes_needed"`
-	Certain bool     `json:"certain"` // nothing that was acknowledged can be left out
 }
 
 // pointerMessage is printed by vault pointer.
@@ -132,7 +93,7 @@ type revokedMessage struct {
 	Members    int                   `json:"members"`           // 0 if it was revoked before
 	Rotated    bool                  `json:"recipient_rotated"` // new data is encrypted with a new key
 	Unfinished []deleting.Unfinished `json:"unfinished"`        // its backups that still block deletions
-	Voided     []voidedJSON          `json:"voided,omitempty"`  // open requests that the revocation has voided
+	Voided     []messages.Voided     `json:"voided,omitempty"`  // open requests that the revocation has voided
 }
 
 func (revokedMessage) MessageType() string { return "device_revoked" }

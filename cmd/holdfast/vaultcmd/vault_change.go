@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -348,7 +349,7 @@ func (f ChangeFlags) operators(c *charters.Change, find func(ref string) (ident.
 }
 
 // ReportChange says what has become of a change.
-func ReportChange(a *cli.App, out charters.Changed, voided []voidedJSON, err error) {
+func ReportChange(a *cli.App, out charters.Changed, voided []messages.Voided, err error) {
 	state := "done"
 	switch {
 	case err != nil && !out.Done:
@@ -357,13 +358,13 @@ func ReportChange(a *cli.App, out charters.Changed, voided []voidedJSON, err err
 		state = "requested"
 	}
 	if a.JSON {
-		m := charterMessage{State: state, Number: out.Charter.Number, Charter: out.Charter.CID().String(), Version: out.Charter.V, Lowers: out.Lowers}
+		m := messages.Charter{State: state, Number: out.Charter.Number, Charter: out.Charter.CID().String(), Version: out.Charter.V, Lowers: out.Lowers}
 		m.Voided, m.Unusable = voided, unusableOf(out.Unusable)
 		if out.Request.Defined() {
 			m.Request = out.Request.Hex()
 		}
 		if r := out.Rescue; len(r.Lost) > 0 {
-			m.Rescue = &rescueVotes{Lost: r.Lost, Kept: r.Kept, Needed: r.Needed, Certain: r.Certain}
+			m.Rescue = &messages.RescueVotes{Lost: r.Lost, Kept: r.Kept, Needed: r.Needed, Certain: r.Certain}
 		}
 		a.Emit(m)
 		return

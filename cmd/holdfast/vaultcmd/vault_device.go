@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
@@ -243,7 +244,7 @@ func Revoke(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entrop
 	return err
 }
 
-func printRevoked(a *cli.App, r devices.Revoked, voided []voidedJSON) {
+func printRevoked(a *cli.App, r devices.Revoked, voided []messages.Voided) {
 	g := r.Device.Grant
 	if a.JSON {
 		a.Emit(revokedMessage{

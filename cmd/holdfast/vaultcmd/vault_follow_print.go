@@ -3,36 +3,16 @@ package vaultcmd
 import (
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/vault/follow"
 )
 
-// followMessage is printed by vault change --follow-network before each change, and alone if it makes none.
-type followMessage struct {
-	Changes bool         `json:"changes"` // a step is included
-	Waits   bool         `json:"waits"`   // the change is a request that has to pass first
-	Steps   []followStep `json:"steps"`   // empty if nothing is due
-
-	Idle bool `json:"protects_nothing,omitempty"` // a seat is handed over, and the data would still be lost with the store's machine
-}
-
-func (followMessage) MessageType() string { return "network_plan" }
-
-type followStep struct {
-	cli.Due
-	Outcome  follow.Outcome `json:"outcome"`            // included, later, needs_guardians, needs_operator, unusable, unconfirmed or declined
-	Action   follow.Action  `json:"action,omitempty"`   // replace, move, remove, admit, seat or renew
-	With     string         `json:"with,omitempty"`     // the key of the operator that takes the place
-	Newcomer *cli.Due       `json:"newcomer,omitempty"` // that operator, if it is new to the vault
-	Stays    bool           `json:"stays_admitted"`     // the replaced operator may still hold shards
-	Why      []string       `json:"why"`                // it waits, or cannot be done
-}
-
-func followMessageOf(plan follow.Plan) followMessage {
-	m := followMessage{Changes: plan.Has(follow.Included), Waits: plan.Waits, Steps: []followStep{}, Idle: plan.Growth.Idle}
+func followMessageOf(plan follow.Plan) messages.NetworkPlan {
+	m := messages.NetworkPlan{Changes: plan.Has(follow.Included), Waits: plan.Waits, Steps: []messages.FollowStep{}, Idle: plan.Growth.Idle}
 	for _, s := range plan.Steps {
-		step := followStep{Due: cli.DueOf(s.Item), Outcome: s.Outcome, Action: s.Action, Stays: s.Stays, Why: prose.ListOf(s.Why)}
+		step := messages.FollowStep{Due: cli.DueOf(s.Item), Outcome: s.Outcome, Action: s.Action, Stays: s.Stays, Why: prose.ListOf(s.Why)}
 		if s.Action == follow.Replace {
 			step.With = s.With.Key.String()
 		}

@@ -3,6 +3,7 @@ package vaultcmd
 import (
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/ident"
@@ -18,19 +19,10 @@ import (
 	"holdfast/vault/replica/lookup"
 )
 
-// handoverMessage is printed by vault change when seats of the owner's store have gone to other operators.
-type handoverMessage struct {
-	Seats     []string `json:"seats"`     // they are needed until status has the note seat_spare
-	Addresses []string `json:"addresses"` // that the kit needs now
-	Renewed   []string `json:"renewed"`   // the kit's files that have got them
-}
-
-func (handoverMessage) MessageType() string { return "handover" }
-
 // afterHandover renews the kit's addresses if seats have left since an earlier charter, and says what follows.
 // Silent are the nodes that did not answer before. The change is in force, so a failure is only a warning.
 func afterHandover(a *cli.App, s *vault.Session, before ledger.Charter, silent []ident.PublicKey, kit local.Kit, kitFile string) {
-	var m handoverMessage
+	var m messages.Handover
 	var running []string
 	for _, seat := range follow.HandedOver(s.Replica.Chain(), before) {
 		m.Seats = append(m.Seats, seat.Name)

@@ -1,6 +1,7 @@
 package vaultcmd
 
 import (
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/vault/holders"
 )
@@ -19,10 +20,10 @@ func emitUnusable(a *cli.App, all []holders.Unusable) {
 	}
 }
 
-func unusableOf(all []holders.Unusable) []unusableJSON {
-	out := []unusableJSON{}
+func unusableOf(all []holders.Unusable) []messages.Unusable {
+	out := []messages.Unusable{}
 	for _, u := range all {
-		out = append(out, unusableJSON{Operator: u.Operator.String(), Name: u.Name, Reason: u.Why, Message: u.Why.Text()})
+		out = append(out, messages.Unusable{Operator: u.Operator.String(), Name: u.Name, Reason: u.Why, Message: u.Why.Text()})
 	}
 	return out
 }

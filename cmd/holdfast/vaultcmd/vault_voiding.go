@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
@@ -20,7 +21,7 @@ type voiding struct {
 	app     *cli.App
 	session *vault.Session
 	asks    bool
-	told    []voidedJSON
+	told    []messages.Voided
 }
 
 // reviewVoiding makes a session show its owner the requests that it is about to void.
@@ -41,7 +42,7 @@ func (v *voiding) ReviewVoiding(ctx context.Context, open []requests.Case) (aske
 			subject += ": " + prose.Cut(strings.Join(wanted, ", "), 160)
 		}
 		v.app.Warn("this voids request %.8s (%s); its approvals and waiting time are lost; to ask again, %s", k.ID(), subject, charters.AskAgain(k))
-		v.told = append(v.told, voidedJSON{Request: k.ID(), Kind: k.Request.Kind, Subject: subject, Approvals: len(k.Approvals), Again: charters.AskAgain(k)})
+		v.told = append(v.told, messages.Voided{Request: k.ID(), Kind: k.Request.Kind, Subject: subject, Approvals: len(k.Approvals), Again: charters.AskAgain(k)})
 	}
 	if !v.asks {
 		return false, nil

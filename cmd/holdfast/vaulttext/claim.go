@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/roots"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
@@ -17,7 +18,6 @@ import (
 	"holdfast/vault/datakind"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/replica/poll"
 )
 
@@ -48,33 +48,11 @@ func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed,
 	return nil
 }
 
-// claimedMessage is printed by recover, with the type "recover", and by vault join, with the type "vault_join", when this machine has access.
-type claimedMessage struct {
-	kind string
-
-	Name      string          `json:"name"` // of the vault on this machine
-	Vault     string          `json:"vault"`
-	Network   string          `json:"network"`
-	Rights    ledger.Rights   `json:"rights"`
-	Snapshots int             `json:"snapshots"`
-	Buckets   []string        `json:"buckets,omitempty"`
-	Kinds     datakind.Report `json:"kinds"` // what was found; with --target, what is restored
-
-	Freshness          string      `json:"freshness"` // how sure it is that no newer snapshot exists
-	Answers            int         `json:"answers"`   // members that answered
-	Members            int         `json:"members"`
-	Silent             []string    `json:"silent"`               // members that did not answer
-	Refused            denial.List `json:"refused,omitempty"`    // members that answer and refuse
-	ClockOffsetSeconds float64     `json:"clock_offset_seconds"` // by which this machine's clock is ahead of the members'
-}
-
-func (m claimedMessage) MessageType() string { return m.kind }
-
 func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Rights, messageType string) {
 	st := got.Standing
 	if a.JSON {
-		a.Emit(claimedMessage{
-			kind: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
+		a.Emit(messages.Claimed{
+			Type: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
 			Kinds:     has.Kinds,
 			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Down()), Refused: st.Refused, ClockOffsetSeconds: st.Clock.Seconds(),
 		})

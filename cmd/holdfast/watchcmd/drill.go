@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -197,7 +198,7 @@ func drillShares(ctx context.Context, a *cli.App, p local.Profile, shares, boots
 
 // drillStatusMessage is printed by drill while it reads files.
 type drillStatusMessage struct {
-	progress.StatusMessage
+	messages.Status
 	FilesRestored int64 `json:"files_restored"`
 }
 
@@ -206,7 +207,7 @@ func (drillStatusMessage) MessageType() string { return "status" }
 
 func runDrill(ctx context.Context, a *cli.App, d drill.Drill, config configFile) error {
 	d.Progress = func(p *drill.Progress) func() {
-		bars := progress.Start(ctx, a, []progress.Stage{{Name: "fetch", Done: p.Passed, Total: p.Total.Load}}, func(m progress.StatusMessage) cli.Message {
+		bars := progress.Start(ctx, a, []progress.Stage{{Name: "fetch", Done: p.Passed, Total: p.Total.Load}}, func(m messages.Status) cli.Message {
 			return drillStatusMessage{m, p.Files.Load()}
 		})
 		if p.Line.Line != nil { // a copy has none

@@ -262,7 +262,7 @@ func undelivered(failed error) error {
 
 // message is what is passed on. Its reader may have to act from a machine that does not know the vault.
 func (w *watcher) message(f health.Facts, n news.News) forwardedMessage {
-	m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: unattended.OriginOf(w.vault.String())}
+	m := forwardedMessage{News: announce.MessageOf(n), Origin: unattended.OriginOf(w.vault.String())}
 	m.Message, m.text = w.withAdvice(n, m.Message), w.withAdvice(n, f.Voice().Text(n))
 	return m
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/unattended"
@@ -32,7 +33,7 @@ const (
 // forwardedMessage is printed by watch, and sent on a route by watch, run, schedule check and drill, for each event
 // and each concern of a vault.
 type forwardedMessage struct {
-	announce.NewsMessage
+	messages.News
 	unattended.Origin
 	Job string `json:"job,omitempty"` // whose backup has found the event
 
@@ -104,7 +105,7 @@ func ForwardEnds(ctx context.Context, a *cli.App, job string, vault ident.CID, r
 		return err
 	}
 	return deliver(news.Watched(h, vault)+sharedEnds, ends, routes, func(r notify.Route, n news.News) error {
-		m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: unattended.OriginOf(vault.String()), Job: job}
+		m := forwardedMessage{News: announce.MessageOf(n), Origin: unattended.OriginOf(vault.String()), Job: job}
 		m.Who, m.Message = m.Machine, m.Machine+": "+a.Hints.Complete(n.Text)
 		return r.Send(ctx, m.wrapped())
 	})

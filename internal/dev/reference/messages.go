@@ -27,13 +27,13 @@ This page is generated from the message structs: ` + "`HOLDFAST_WRITE_DOCS=1 go 
 // untyped is the heading of documents that are no message.
 const untyped = "Without a type"
 
-// Messages returns json.md for the packages below cmd/holdfast of a module. It lists each type that has
+// Messages returns json.md for app/messages and the packages below cmd/holdfast. It lists each type that has
 // a MessageType method, or whose comment begins "NAME is printed by".
 func Messages(tree fs.FS) (string, error) {
 	s := newSource(tree)
 	dirs, _ := fs.Glob(tree, "cmd/holdfast/*") // fails only for a bad pattern
 	sections := map[string]string{}
-	for _, dir := range dirs {
+	for _, dir := range append([]string{"app/messages"}, dirs...) {
 		all := s.packageIn(dir).types
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			d := all[name]

@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -41,6 +42,7 @@ type function struct {
 type decl struct {
 	name, dir, doc string
 	expr           ast.Expr
+	isAlias        bool
 	file           *ast.File
 	methods        map[string]*ast.FuncDecl
 }
@@ -101,6 +103,7 @@ func (p *pkg) add(dir string, file *ast.File) {
 				}
 				if t, ok := spec.(*ast.TypeSpec); ok {
 					d := named(t.Name.Name)
+					d.isAlias = t.Assign.IsValid()
 					if d.expr, d.file, d.doc = t.Type, file, textOf(t.Doc); !top.Lparen.IsValid() {
 						d.doc = textOf(top.Doc)
 					}
@@ -112,6 +115,15 @@ func (p *pkg) add(dir string, file *ast.File) {
 
 // resolve returns the module's type that an expression within a declaration names, or nil.
 func (s *source) resolve(in *decl, e ast.Expr) *decl {
+	d := s.declared(in, e)
+	if d != nil && d.isAlias {
+		return cmp.Or(s.resolve(d, d.expr), d)
+	}
+	return d
+}
+
+// declared is resolve without following an alias.
+func (s *source) declared(in *decl, e ast.Expr) *decl {
 	switch e := e.(type) {
 	case *ast.Ident:
 		return s.packageIn(in.dir).types[e.Name]

@@ -1,0 +1,66 @@
+package messages
+
+// Invitation is printed by network invite.
+type Invitation struct {
+	Code     string `json:"code"` // the line to send; it is a secret
+	Name     string `json:"name"`
+	Merchant bool   `json:"merchant"`
+	Quota    int64  `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
+	Expires  Time   `json:"expires,omitzero"`
+	Scope    string `json:"scope"` // from where its addresses work: machine, local or internet
+}
+
+// MessageType implements Message.
+func (Invitation) MessageType() string { return "network_invitation" }
+
+// Entered is printed by network create, with the type "network_created", and by network join, with the type
+// "network_joined", once this machine takes part. An error follows it if the node could not be started.
+type Entered struct {
+	Type string `json:"-"` // of the message
+
+	Network     string       `json:"network"`
+	ID          string       `json:"network_id"`
+	Name        string       `json:"name"`
+	Fingerprint string       `json:"fingerprint"`
+	Role        string       `json:"role"`            // operator or merchant
+	Quota       int64        `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
+	InvitedBy   *Participant `json:"invited_by,omitempty"`
+	Node        *EnteredNode `json:"node,omitempty"` // a merchant has none
+}
+
+// MessageType implements Message.
+func (m Entered) MessageType() string { return m.Type }
+
+type EnteredNode struct {
+	Dir         string   `json:"dir"`
+	Offered     int64    `json:"offered"`                // bytes
+	OperatorKey string   `json:"operator_key,omitempty"` // the file, unless it has been put away
+	Service     string   `json:"service,omitempty"`
+	Running     bool     `json:"running"`
+	Reach       string   `json:"reach,omitempty"`  // open, partly, relayed, shut or unknown
+	Relays      []string `json:"relays,omitempty"` // the names of their operators
+}
+
+type Participant struct {
+	Name        string `json:"name"`
+	Fingerprint string `json:"fingerprint"`
+}
+
+// Mended is printed by network mend once this machine knows the node's new address.
+type Mended struct {
+	Network  string `json:"network"`
+	Operator string `json:"operator"` // of the node that has moved
+	Node     bool   `json:"node"`     // this machine's own node knows the address too
+}
+
+// MessageType implements Message.
+func (Mended) MessageType() string { return "network_mended" }
+
+// NodeAddress is printed by node address.
+type NodeAddress struct {
+	Line      string   `json:"line"`      // for holdfast network mend, and for --bootstrap
+	Addresses []string `json:"addresses"` // in the line
+}
+
+// MessageType implements Message.
+func (NodeAddress) MessageType() string { return "node_address" }

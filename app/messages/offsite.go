@@ -1,0 +1,25 @@
+package messages
+
+// KeepLine is printed by offsite keep for a line that goes to the owner of a copy.
+type KeepLine struct {
+	Name      string   `json:"name"` // of the space
+	Kind      string   `json:"kind"` // pairing, reading or address
+	Line      string   `json:"line"`
+	Addresses []string `json:"addresses"` // of this machine
+}
+
+// MessageType implements Message.
+func (KeepLine) MessageType() string { return "keep_line" }
+
+// OffsiteAdded is printed by offsite add, before the first copy.
+type OffsiteAdded struct {
+	ID       string   `json:"id"`
+	Address  string   `json:"address"`
+	Name     string   `json:"name,omitempty"` // of a friend
+	Locked   bool     `json:"locked"`         // the provider's locks were proved
+	Known    bool     `json:"known"`          // the vault had this copy already
+	KitLines []string `json:"kit_lines"`      // to add to the recovery kit
+}
+
+// MessageType implements Message.
+func (OffsiteAdded) MessageType() string { return "offsite_added" }
