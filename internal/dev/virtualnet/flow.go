@@ -34,7 +34,7 @@ type flow struct {
 func (c *conn) isLocal() bool { return c.machine == c.peer.machine }
 
 func (c *conn) roundTrip() time.Duration {
-	return 2 * (c.machine.line.Delay + c.peer.machine.line.Delay)
+	return 2*(c.machine.line.Delay+c.peer.machine.line.Delay) + c.machine.up.standing() + c.peer.machine.up.standing()
 }
 
 // share is the flow's part of the narrower link, in bytes under way.

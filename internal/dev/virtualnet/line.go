@@ -15,6 +15,11 @@ type Line struct {
 	Jitter   time.Duration // a packet leaves up to so much later; packets keep their order
 	Queue    time.Duration // how long packets wait in each direction when it is busy; 0 is DefaultQueue
 
+	// Busy says that other traffic keeps the uplink's queue between three quarters and wholly full. Up is what it leaves.
+	Busy bool
+	// Closed says that a router drops all connections from outside. No punch gets through.
+	Closed bool
+
 	// ResetEvery is the mean life of a connection, which then breaks at both ends. 0 breaks none.
 	ResetEvery time.Duration
 }
@@ -31,6 +36,7 @@ const (
 type link struct {
 	rate    int64
 	queue   time.Duration
+	busy    bool
 	free    time.Time // when the last queued packet will have left
 	flows   int       // that have bytes to send or under way
 	carried int64
@@ -40,13 +46,28 @@ func (m *Machine) setLine(l Line) {
 	m.line = l
 	m.up.rate, m.down.rate = l.Up, l.Down
 	m.up.queue = cmp.Or(l.Queue, DefaultQueue)
-	m.down.queue = m.up.queue
+	m.down.queue, m.up.busy = m.up.queue, l.Busy
+	if l.Busy {
+		m.down.queue = DefaultQueue
+	}
+}
+
+// fillTime is how long other traffic takes to fill a busy queue again after it has lost a packet.
+const fillTime = 20 * time.Second
+
+// standing returns how long a packet waits now behind other traffic.
+func (l *link) standing() time.Duration {
+	if !l.busy {
+		return 0
+	}
+	filled := float64(time.Now().UnixNano()%int64(fillTime)) / float64(fillTime)
+	return time.Duration(float64(l.queue) * (3 + filled) / 4)
 }
 
 // pass queues a packet, and returns when it has left.
 func (l *link) pass(size int) time.Time {
-	if now := time.Now(); l.free.Before(now) {
-		l.free = now
+	if earliest := time.Now().Add(l.standing()); l.free.Before(earliest) {
+		l.free = earliest
 	}
 	l.carried += int64(size)
 	if l.rate > 0 {
@@ -60,7 +81,7 @@ func (l *link) share(roundTrip time.Duration) int {
 	if l.rate == 0 {
 		return maxBuffer
 	}
-	all := int((roundTrip + l.queue).Seconds() * float64(l.rate))
+	all := int((roundTrip + l.queue - l.standing()).Seconds() * float64(l.rate))
 	return min(max(all/max(l.flows, 1), 2*segmentSize), maxBuffer)
 }
 

@@ -185,12 +185,14 @@ func (h *handshake) send(try int) {
 	case h.ended:
 	case try > synTries:
 		h.end(nil, failure("connect", syscall.ETIMEDOUT))
-	case h.server == nil || !n.passes(h.client, h.server):
+	case h.server == nil || !n.passes(h.client, h.server) || h.server.isClosedTo(h.client):
 		n.at(time.Now().Add(time.Second<<(try-1)), func() { h.send(try + 1) })
 	default:
 		n.carry(h.client, h.server, headerSize, func() { n.carry(h.server, h.client, headerSize, h.complete) })
 	}
 }
+
+func (m *Machine) isClosedTo(client *Machine) bool { return m.line.Closed && client != m }
 
 func (h *handshake) complete() {
 	if h.ended {
