@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
@@ -109,7 +110,7 @@ func (v *shelves) unlisted(ctx context.Context, ids []ident.CID) []ident.CID {
 
 // inventory returns a holder's digests, or nil, which agrees with nothing.
 func (v *shelves) inventory(ctx context.Context, node ident.PublicKey) []byte {
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	ctx, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
 	var nonce shardrpc.Nonce
 	crand.Read(nonce[:]) // never fails

@@ -2,6 +2,7 @@ package p2p
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
@@ -14,7 +15,7 @@ import (
 // relay, or inside the same router. The node's usual addresses may lead nowhere for seconds.
 
 // meetRelayed notes that some nodes are reached through a relay. It greets those that this host
-// knows of. A false name costs one refused circuit.
+// knows of, or looks for. A false name costs one refused circuit.
 func (h *Host) meetRelayed(relay Node) {
 	if len(relay.behind) == 0 {
 		return
@@ -26,8 +27,9 @@ func (h *Host) meetRelayed(relay Node) {
 			continue
 		}
 		_, known := h.nodes.get(key)
+		wanted := known || h.dialling.has(p)
 		rests := h.nodes.namedBehind(key, relay.Certificate.Node) && h.rests(p)
-		if isNew := h.noteWay(p, via); isNew && known && !rests {
+		if isNew := h.noteWay(p, via); isNew && wanted && !rests {
 			h.approach(p)
 		}
 	}
@@ -52,7 +54,7 @@ func (h *Host) approach(p peer.ID) {
 	})
 }
 
-// dialling lists the dials that are under way. The zero value is ready for use.
+// dialling lists the dials and searches that are under way. The zero value is ready for use.
 type dialling struct {
 	mu  sync.Mutex
 	all map[*context.CancelFunc]peer.ID
@@ -71,6 +73,12 @@ func (d *dialling) begin(p peer.ID, cancel context.CancelFunc) (end func()) {
 		defer d.mu.Unlock()
 		delete(d.all, &cancel)
 	}
+}
+
+func (d *dialling) has(p peer.ID) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Contains(slices.Collect(maps.Values(d.all)), p)
 }
 
 func (d *dialling) stop(p peer.ID) {

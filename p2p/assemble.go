@@ -25,6 +25,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"holdfast/internal/pace"
 	"holdfast/internal/system/sockets"
 	"holdfast/p2p/admit"
 	"holdfast/p2p/conn"
@@ -50,6 +51,7 @@ type assembled struct {
 	*basichost.BasicHost
 	swarm    *swarm.Swarm
 	upgrader transport.Upgrader
+	trips    *pace.Trips
 	forced   work // see Connect
 	endDials context.CancelFunc
 }
@@ -59,13 +61,14 @@ type assembly struct {
 	parts
 	opened []io.Closer
 	open   context.Context // ends all dials
+	trips  *pace.Trips
 }
 
 // assemble starts a libp2p host that speaks TCP and listens nowhere yet. It does not call libp2p.New,
 // which links QUIC, WebRTC and a dependency injector into the program even where none of them is used.
 func assemble(p parts) (*assembled, error) {
 	open, endDials := context.WithCancel(sockets.On(context.Background(), p.machine))
-	a := assembly{parts: p, open: open}
+	a := assembly{parts: p, open: open, trips: new(pace.Trips)}
 	h, err := a.host()
 	if err != nil {
 		endDials()
@@ -94,7 +97,7 @@ func (a *assembly) host() (*assembled, error) {
 	}
 	a.opened = append(a.opened, conns)
 	h, err := basichost.NewHost(sw, &basichost.HostOpts{
-		EventBus: bus, ConnManager: conns, AddrsFactory: a.addrs, UserAgent: "holdfast",
+		EventBus: bus, ConnManager: conns, AddrsFactory: a.addrs, UserAgent: "holdfast", NegotiationTimeout: libp2pLimit,
 		EnableMetrics: a.metrics != nil, PrometheusRegisterer: a.metrics,
 	})
 	if err != nil {
@@ -103,7 +106,7 @@ func (a *assembly) host() (*assembled, error) {
 	sw.SetStreamHandler(admit.Inbound(sw.StreamHandler()))
 	h.Start()
 	a.opened = []io.Closer{h} // it closes all its parts
-	return &assembled{BasicHost: h, swarm: sw, upgrader: upgrader}, a.declareReachable(h)
+	return &assembled{BasicHost: h, swarm: sw, upgrader: upgrader, trips: a.trips}, a.declareReachable(h)
 }
 
 func (a *assembly) bus() event.Bus {
@@ -133,7 +136,7 @@ func (a *assembly) swarm(bus event.Bus) (*swarm.Swarm, error) {
 	a.opened = append(a.opened, limits)
 	opts := []swarm.Option{
 		swarm.WithResourceManager(limits), swarm.WithConnectionGater(a.gater),
-		swarm.WithDialRanker(preferTCP), swarm.WithDialTimeout(a.dial),
+		swarm.WithDialRanker(preferTCP), swarm.WithDialTimeout(a.longestDial()), swarm.WithDialTimeoutLocal(a.longestDial()),
 	}
 	if a.metrics != nil {
 		rcmgr.MustRegisterWith(a.metrics)
@@ -152,21 +155,24 @@ func (a *assembly) swarm(bus event.Bus) (*swarm.Swarm, error) {
 }
 
 func (a *assembly) addTCP(sw *swarm.Swarm) (transport.Upgrader, error) {
-	upgrader, err := tptu.New([]sec.SecureTransport{a.security}, a.muxers, nil, sw.ResourceManager(), a.gater)
+	upgrader, err := tptu.New([]sec.SecureTransport{a.security}, a.muxers, nil, sw.ResourceManager(), a.gater, tptu.WithAcceptTimeout(libp2pLimit))
 	if err != nil {
 		return nil, err
 	}
-	dialer := tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return a.dialer, nil })
+	dialer := tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return timedDialer{a.dialer, a.trips, a.dial}, nil })
 	overTCP := upgrader
 	if a.early {
 		overTCP = conn.Early(upgrader)
 	}
-	direct, err := tcp.NewTCPTransport(overTCP, sw.ResourceManager(), nil, dialer, tcp.WithConnectionTimeout(a.dial))
+	direct, err := tcp.NewTCPTransport(overTCP, sw.ResourceManager(), nil, dialer, tcp.WithConnectionTimeout(a.longestDial()))
 	if err != nil {
 		return nil, err
 	}
-	return upgrader, sw.AddTransport(machineTCP{direct, overTCP, a.open})
+	return upgrader, sw.AddTransport(machineTCP{direct, overTCP, a.open, a.trips, a.dial})
 }
+
+// longestDial keeps libp2p's limits for a dial out of the way. The transports have their own, which grow on a slow line.
+func (a *assembly) longestDial() time.Duration { return a.dial + pace.LongestStretch }
 
 // declareReachable keeps libp2p from probing: package wayin of the node finds out whether others can dial it.
 func (a *assembly) declareReachable(h *basichost.BasicHost) error {

@@ -17,6 +17,7 @@ import (
 	circuitpb "github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/pb"
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/util"
 	ma "github.com/multiformats/go-multiaddr"
+	manet "github.com/multiformats/go-multiaddr/net"
 
 	"holdfast/p2p/admit"
 )
@@ -50,6 +51,8 @@ type circuits struct {
 
 // Dial implements transport.Transport. It waits while the relay is full.
 func (c circuits) Dial(ctx context.Context, a ma.Multiaddr, p peer.ID) (conn transport.CapableConn, err error) {
+	ctx, cancel := c.h.trips.Within(ctx, c.h.timing.dial)
+	defer cancel()
 	err = c.h.whenRoom(ctx, func() (err error) {
 		conn, err = c.dial(ctx, a, p)
 		return err
@@ -60,9 +63,12 @@ func (c circuits) Dial(ctx context.Context, a ma.Multiaddr, p peer.ID) (conn tra
 // dial asks the relay once. Each dial has a client of its own: one client tries a peer's
 // relays one after the other, so a silent relay would use up the time of the second.
 func (c circuits) dial(ctx context.Context, a ma.Multiaddr, p peer.ID) (transport.CapableConn, error) {
-	hop := &hopHost{Host: c.host}
-	hop.watch = func(s network.Stream) { hop.keep = context.AfterFunc(ctx, func() { s.Reset() }) }
-	dialer, err := client.New(hop, c.host.upgrader)
+	hop := &hopHost{Host: c.host, dial: ctx, ended: func(bool) {}}
+	hop.opened = func(s network.Stream) {
+		hop.keep, hop.ended = context.AfterFunc(ctx, func() { s.Reset() }), askOver(c.h.trips, s.Conn())
+	}
+	defer func() { hop.ended(false) }()
+	dialer, err := client.New(hop, hopUpgrader{c.host.upgrader, hop})
 	if err != nil {
 		return nil, err
 	}
@@ -76,20 +82,36 @@ func (c circuits) dial(ctx context.Context, a ma.Multiaddr, p peer.ID) (transpor
 // hopHost opens the stream to the relay for one dial.
 type hopHost struct {
 	host.Host
-	watch func(network.Stream) // ends the stream with the dial; libp2p would wait a minute for an answer
-	keep  func() bool          // stops watching, and reports whether the stream is intact
+	dial   context.Context      // limits the opening of the stream, for which libp2p would allow five seconds
+	opened func(network.Stream) // ends the stream with the dial; libp2p would wait a minute for an answer
+	ended  func(answered bool)  // of the round trip to the circuit's other end
+	keep   func() bool          // keeps the stream beyond the dial, and reports whether it is intact
+}
+
+// hopUpgrader notes when the other end has accepted a circuit.
+type hopUpgrader struct {
+	transport.Upgrader
+	hop *hopHost
+}
+
+// Upgrade implements transport.Upgrader.
+func (u hopUpgrader) Upgrade(
+	ctx context.Context, t transport.Transport, c manet.Conn, dir network.Direction, p peer.ID, scope network.ConnManagementScope,
+) (transport.CapableConn, error) {
+	u.hop.ended(true)
+	return u.Upgrader.Upgrade(ctx, t, c, dir, p, scope)
 }
 
 // NewStream implements host.Host. The dial guard judges the relay's address as for any other peer.
 //
 // SPEC: A relay is never dialled through another relay.
-func (h *hopHost) NewStream(ctx context.Context, p peer.ID, ids ...protocol.ID) (network.Stream, error) {
-	if err := h.Connect(network.WithForceDirectDial(ctx, "relay"), peer.AddrInfo{ID: p}); err != nil {
+func (h *hopHost) NewStream(_ context.Context, p peer.ID, ids ...protocol.ID) (network.Stream, error) {
+	if err := h.Connect(network.WithForceDirectDial(h.dial, "relay"), peer.AddrInfo{ID: p}); err != nil {
 		return nil, err
 	}
-	s, err := h.Host.NewStream(network.WithNoDial(ctx, "relay"), p, ids...)
+	s, err := h.Host.NewStream(network.WithNoDial(h.dial, "relay"), p, ids...)
 	if err == nil {
-		h.watch(s)
+		h.opened(s)
 	}
 	return s, err
 }

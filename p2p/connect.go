@@ -75,6 +75,10 @@ func (h *Host) seek(ctx context.Context, p peer.ID, key ident.PublicKey, tried [
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(h.alive, cancel)()
+	defer h.dialling.begin(p, cancel)()
+	if slices.ContainsFunc(h.circuitsOf(p), func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }) {
+		h.approach(p) // the look-up may wait for a dead node
+	}
 	var bridges sync.WaitGroup
 	bridges.Go(func() { h.askBridges(ctx) })
 	defer bridges.Wait()
@@ -116,7 +120,7 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 	if s, ok := h.host.Network().(*swarm.Swarm); ok {
 		s.Backoff().Clear(p)
 	}
-	bounded, cancel := context.WithTimeout(ctx, h.timing.reach)
+	bounded, cancel := h.trips.Within(ctx, h.timing.reach)
 	defer cancel()
 	defer h.dialling.begin(p, cancel)()
 	if err := h.connectTo(bounded, info); err != nil {

@@ -109,7 +109,7 @@ func (h *Host) table() *dht.IpfsDHT {
 // after a start it is empty for some milliseconds. ErrUnreachable when the context,
 // or the time for that, ends before.
 func (h *Host) ready(ctx context.Context) (*dht.IpfsDHT, error) {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.table)
+	ctx, cancel := h.trips.Within(ctx, h.timing.table)
 	defer cancel()
 	for {
 		changed := h.news.next()

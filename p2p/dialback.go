@@ -109,20 +109,19 @@ func (h *Host) DialBack(ctx context.Context, node ident.PublicKey, ports []uint1
 	}
 	s := st.(*stream)
 	defer s.Reset()
+	ctx, cancel := h.trips.Within(ctx, h.timing.hello+h.timing.reach)
+	defer cancel()
 	stop := context.AfterFunc(ctx, func() { s.Reset() })
 	defer stop()
 	var a dialBackAnswer
-	if err := h.askDialBack(s, ports, &a); err != nil {
+	if err := askDialBack(s, ports, &a); err != nil {
 		return DialBack{}, fmt.Errorf("ask %s to dial back: %w", node.Short(), err)
 	}
 	s.Close()
 	return readDialBack(a, ports)
 }
 
-func (h *Host) askDialBack(s *stream, ports []uint16, a *dialBackAnswer) error {
-	if err := s.SetDeadline(time.Now().Add(h.timing.hello + h.timing.reach)); err != nil {
-		return fmt.Errorf("%w (%v)", ErrUnreachable, err)
-	}
+func askDialBack(s *stream, ports []uint16, a *dialBackAnswer) error {
 	if err := wire.Send(s, dialBackRequest{V: dialBackVersion, Ports: ports, Claims: true}); err != nil {
 		return failed(err)
 	}
@@ -223,7 +222,7 @@ func (h *Host) dialBack(ctx context.Context, s *stream, q dialBackRequest) dialB
 // dialClaims dials a node where it says that it is, as whoever looks for it does. It is told
 // whether that worked and nothing else, for it may have claimed the addresses of others.
 func (h *Host) dialClaims(ctx context.Context, p peer.ID) claimsDialled {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.reach)
+	ctx, cancel := h.trips.Within(ctx, h.timing.reach)
 	defer cancel()
 	err := h.dialledDirectly(ctx, p, h.timing.fresh)
 	switch {
@@ -237,13 +236,13 @@ func (h *Host) dialClaims(ctx context.Context, p peer.ID) claimsDialled {
 
 // dialRelays reports whether a new circuit leads to p.
 func (h *Host) dialRelays(ctx context.Context, p peer.ID) bool {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.reach)
+	ctx, cancel := h.trips.Within(ctx, h.timing.reach)
 	defer cancel()
 	return h.dialledByCircuit(ctx, p, h.timing.fresh) == nil
 }
 
 func (h *Host) dialPort(ctx context.Context, p peer.ID, at netip.AddrPort) error {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.reach/MaxPorts)
+	ctx, cancel := h.trips.Within(ctx, h.timing.reach/MaxPorts)
 	defer cancel()
 	return h.dialFresh(ctx, p, at)
 }

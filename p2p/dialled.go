@@ -75,7 +75,7 @@ func (h *Host) proved(ctx context.Context, outcomes *proofs, p peer.ID, within t
 			return nil, ErrClosed
 		}
 		defer h.work.end()
-		ctx, cancel := context.WithTimeout(h.alive, h.timing.prove)
+		ctx, cancel := h.trips.Within(h.alive, h.timing.prove)
 		defer cancel()
 		err := try(ctx)
 		if h.alive.Err() == nil {

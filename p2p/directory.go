@@ -258,6 +258,15 @@ func (d *directory) seek(key ident.PublicKey, t time.Time, while time.Duration) 
 	return true
 }
 
+// forgetSeek lets the next seek begin at once.
+func (d *directory) forgetSeek(key ident.PublicKey) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if e := d.nodes[key]; e != nil {
+		e.sought = time.Time{}
+	}
+}
+
 // keys returns all nodes that are known, in the order of their keys.
 func (d *directory) keys() []ident.PublicKey {
 	d.mu.Lock()

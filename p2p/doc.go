@@ -23,7 +23,7 @@
 //   - Assembly: host, config, timing, work.
 //   - Connections: transport, assemble, forced, stream, handle, local, ondemand.
 //   - Limits: limits, source, dialguard.
-//   - Finding nodes: hello, greet, join, directory, nodes, survey, search.
+//   - Finding nodes: hello, greet, join, directory, nodes, survey, search, insist.
 //   - DHT: dht, guard, records, shelf, publish, provide, hint.
 //   - Addresses and NAT: addrs, ownaddrs, scope, family, ways, book, prover, dialback, mapports, beside, approach.
 //   - Relays: circuitaddr, circuit, circuitproof, idle, reserve, relay, punch, punchport.

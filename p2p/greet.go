@@ -26,12 +26,13 @@ func (h *Host) greet(ctx context.Context, p peer.ID, fresh time.Duration) (Node,
 	if e, ok := h.greeted(p, key); ok && (fresh == 0 || h.Now().Sub(e.Seen) < fresh) {
 		return e.Node, nil
 	}
+	h.trips.Heed(ctx)
 	done := h.hellos.DoChan(string(p), func() (any, error) {
 		if !h.work.begin() {
 			return Node{}, ErrClosed
 		}
 		defer h.work.end()
-		ctx, cancel := context.WithTimeout(h.alive, h.timing.reach)
+		ctx, cancel := h.trips.Within(h.alive, h.reachLimit(p))
 		defer cancel()
 		return h.reach(ctx, p, key)
 	})
@@ -41,6 +42,14 @@ func (h *Host) greet(ctx context.Context, p peer.ID, fresh time.Duration) (Node,
 	case <-ctx.Done():
 		return Node{}, fmt.Errorf("greet %s: %w (%w)", key.Short(), ErrUnreachable, ctx.Err())
 	}
+}
+
+// reachLimit is the usual limit of reach.
+func (h *Host) reachLimit(p peer.ID) time.Duration {
+	if conns := h.host.Network().ConnsToPeer(p); len(conns) > 0 {
+		return h.timing.reach + farExtra(conns[0])
+	}
+	return h.timing.reach
 }
 
 // reach connects, says hello and admits.

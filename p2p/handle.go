@@ -61,7 +61,7 @@ func (h *Host) limited(g *admit.Gate, deadline time.Duration, f func(context.Con
 		}
 		defer h.work.end()
 		defer h.served.begin(key, admit.SourceOfConn(s.Conn()))()
-		if s.SetDeadline(time.Now().Add(deadline)) != nil {
+		if s.SetDeadline(time.Now().Add(deadline+farExtra(s.Conn()))) != nil {
 			s.Reset()
 			return
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -95,10 +96,16 @@ func (h *Host) sayHello(ctx context.Context, p peer.ID, key ident.PublicKey) (No
 		return Node{}, "", openFailure(ctx, err)
 	}
 	defer s.Reset() // a second ending has no effect
+	ctx, cancel := h.trips.ForAnswer(ctx, h.timing.hello+farExtra(s.Conn()))
+	defer cancel()
 	stop := context.AfterFunc(ctx, func() { s.Reset() })
 	defer stop()
-	asked := h.Now()
+	asked, ended := h.Now(), askOver(h.trips, s.Conn())
 	answer, err := h.exchange(&stream{Stream: s, remote: key})
+	ended(err == nil)
+	if err != nil && ctx.Err() != nil {
+		return Node{}, "", failed(os.ErrDeadlineExceeded)
+	}
 	if err != nil {
 		return Node{}, "", err
 	}
@@ -112,9 +119,6 @@ func (h *Host) sayHello(ctx context.Context, p peer.ID, key ident.PublicKey) (No
 
 func (h *Host) exchange(s *stream) (helloAnswer, error) {
 	var answer helloAnswer
-	if err := s.SetDeadline(time.Now().Add(h.timing.hello)); err != nil {
-		return answer, fmt.Errorf("%w (%v)", ErrUnreachable, err)
-	}
 	if err := wire.Send(s, h.request(s.Conn().RemotePeer())); err != nil {
 		return answer, failed(err)
 	}

@@ -54,7 +54,7 @@ func encodeHint(hint ident.Signed) (key string, value []byte, err error) {
 }
 
 func (h *Host) putHint(ctx context.Context, d *dht.IpfsDHT, key string, value []byte) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.lookup)
+	ctx, cancel := h.trips.Within(ctx, h.timing.lookup)
 	defer cancel()
 	if err := d.PutValue(ctx, key, value); err != nil {
 		return 0, err

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	machine "holdfast/internal/system/memory"
 	"holdfast/internal/system/sockets"
 	"holdfast/p2p/admit"
@@ -50,6 +51,7 @@ type Host struct {
 	publisher publisher
 	memory    *memory
 	traffic   *conn.Traffic
+	trips     *pace.Trips
 	queues    rpc.Queues
 
 	interfaces    func() []netip.Addr // this machine's addresses
@@ -111,7 +113,7 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 		return nil, err
 	}
 	h := &Host{
-		settings: s, timing: t, host: transport, cert: s.Certificate, traffic: moved, runID: 1 + rand.Int64N(1<<31),
+		settings: s, timing: t, host: transport, trips: transport.trips, cert: s.Certificate, traffic: moved, runID: 1 + rand.Int64N(1<<31),
 		interfaces: own.interfaces, own: own, prover: prover, neighbourhood: newNeighbourhood(), reservations: newReservations(),
 		nodes: nodes, dials: dials, news: newSignal(), lost: make(chan struct{}, 1), publisher: newPublisher(), memory: newMemory(),
 		handlers: make(map[string]network.StreamHandler), protected: make(map[peer.ID]ident.PublicKey),

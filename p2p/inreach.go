@@ -44,11 +44,14 @@ func (h *Host) InReach(ctx context.Context) bool {
 	}
 }
 
+// Stretch returns how much longer than usual an answer may take now, because the line is slow.
+func (h *Host) Stretch() time.Duration { return h.trips.Stretch() }
+
 // Silent returns how long nothing has come from any node that counts for InReach.
 func (h *Host) Silent() time.Duration { return h.traffic.Silent() }
 
 func (h *Host) anyAnswers(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.reach+h.timing.hello)
+	ctx, cancel := h.trips.Within(ctx, h.timing.reach+h.timing.hello)
 	defer cancel()
 	whom := slices.DeleteFunc(h.drawn(), h.traffic.IsLoneNode)
 	whom = whom[:min(len(whom), askedForLife)]

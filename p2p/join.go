@@ -51,6 +51,7 @@ func (h *Host) Start(ctx context.Context) error {
 			h.work.run(h.mapPorts)
 		}
 	}
+	h.trips.Heed(ctx)
 	err := h.firstAnswer(ctx, first)
 	if h.isNode() {
 		return nil

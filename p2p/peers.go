@@ -123,7 +123,7 @@ func (n neighbour) tell(claims []ma.Multiaddr, occupied map[netip.Addr]bool) (ou
 
 // askPeers asks a node that is connected. One of an earlier version names nobody.
 func (h *Host) askPeers(ctx context.Context, p peer.ID) ([]namedNode, error) {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.hello)
+	ctx, cancel := h.trips.Within(ctx, h.timing.hello)
 	defer cancel()
 	s, err := h.host.NewStream(network.WithNoDial(ctx, "peers"), p, h.protocolID(peersProtocol))
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -33,14 +32,13 @@ func (h *Host) dialFresh(ctx context.Context, p peer.ID, at netip.AddrPort) erro
 	if h.alive.Err() != nil {
 		return ErrClosed
 	}
-	c, err := h.machine.Dial(ctx, "tcp", at.String(), sockets.Dialer{Timeout: h.timing.prove})
+	ctx, cancel := h.trips.Within(ctx, h.timing.prove)
+	defer cancel()
+	c, err := h.machine.Dial(ctx, "tcp", at.String(), sockets.Dialer{})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(h.timing.prove)); err != nil {
-		return err
-	}
 	stop := context.AfterFunc(ctx, func() { c.Close() })
 	defer stop()
 	if err = h.prover.hello(ctx, c, p); err == nil {

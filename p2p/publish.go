@@ -111,7 +111,7 @@ func (h *Host) publishVaults(ctx context.Context, d *dht.IpfsDHT) {
 
 // refresh looks for neighbours that are not in the routing table yet.
 func (h *Host) refresh(ctx context.Context, d *dht.IpfsDHT) {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.lookup)
+	ctx, cancel := h.trips.Within(ctx, h.timing.lookup)
 	defer cancel()
 	select {
 	case <-d.RefreshRoutingTable():
@@ -139,7 +139,7 @@ func (h *Host) putRecord(ctx context.Context, d *dht.IpfsDHT) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timing.lookup)
+	ctx, cancel := h.trips.Within(ctx, h.timing.lookup)
 	defer cancel()
 	return d.PutValue(ctx, nodeKey(h.ID()), value)
 }
@@ -150,7 +150,7 @@ func (h *Host) announce(ctx context.Context, d *dht.IpfsDHT, key ident.CID) erro
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timing.lookup)
+	ctx, cancel := h.trips.Within(ctx, h.timing.lookup)
 	defer cancel()
 	return d.Provide(ctx, c, true)
 }

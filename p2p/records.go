@@ -169,7 +169,7 @@ func (h *Host) value(ctx context.Context, key string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timing.lookup)
+	ctx, cancel := h.trips.Within(ctx, h.timing.lookup)
 	defer cancel()
 	value, err := d.GetValue(ctx, key)
 	if value != nil {

@@ -18,7 +18,7 @@ func (h *Host) ProveRelays(ctx context.Context, node ident.PublicKey) (relays []
 	if err != nil {
 		return nil, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timing.prove)
+	ctx, cancel := h.trips.Within(ctx, h.timing.prove)
 	defer cancel()
 	n := h.dials.known(p).Node
 	if len(n.Via) == 0 {

@@ -249,7 +249,7 @@ func (h *Host) relayOrder() []peer.ID {
 
 // reserveAt reserves at a node that offers to relay and that can be dialled.
 func (h *Host) reserveAt(p peer.ID) (reservation, error) {
-	ctx, cancel := context.WithTimeout(h.alive, h.timing.reach+h.timing.prove)
+	ctx, cancel := h.trips.Within(h.alive, h.timing.reach+h.timing.prove)
 	defer cancel()
 	if h.dials.known(p).Relay {
 		if err := h.connect(ctx, p); err != nil { // it looks for a relay that has moved
@@ -268,7 +268,7 @@ func (h *Host) reserveAt(p peer.ID) (reservation, error) {
 	if err := h.dialledDirectly(ctx, p, h.timing.publish); err != nil {
 		return r, err
 	}
-	hop := &hopHost{Host: h.host, watch: func(s network.Stream) { context.AfterFunc(ctx, func() { s.Reset() }) }}
+	hop := &hopHost{Host: h.host, dial: ctx, opened: func(s network.Stream) { context.AfterFunc(ctx, func() { s.Reset() }) }}
 	return r, h.whenRoom(ctx, func() error {
 		_, err := client.Reserve(ctx, hop, peer.AddrInfo{ID: p})
 		return err

@@ -59,7 +59,7 @@ type announcement struct {
 // search returns the nodes that answered. Few says that too few operators did; unheard, that
 // there is one of whom no node is known and none has answered: anybody can fill his key with silent ones.
 func (h *Host) search(ctx context.Context, q Search) (found []Node, few, unheard bool) {
-	ctx, cancel := context.WithTimeout(ctx, h.timing.survey)
+	ctx, cancel := h.trips.Within(ctx, h.timing.survey)
 	defer cancel()
 	s := search{
 		surveyor: h.surveyor(maxVisits), Search: q,

@@ -110,6 +110,7 @@ func (h *Host) Open(ctx context.Context, node ident.PublicKey, protocol string) 
 	if err != nil {
 		return nil, err
 	}
+	h.trips.Heed(ctx)
 	if err := h.connect(ctx, p); err != nil {
 		return nil, fmt.Errorf("open stream to %s: %w", node.Short(), err)
 	}
@@ -152,6 +153,14 @@ func (s *stream) Written() int64 {
 		return 0
 	}
 	return s.conn.Written()
+}
+
+// Trips implements pace.Timed.
+func (s *stream) Trips() *pace.Trips {
+	if s.opener == nil {
+		return nil
+	}
+	return s.opener.trips
 }
 
 // IsNear implements pace.Connection.

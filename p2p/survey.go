@@ -16,7 +16,7 @@ import (
 // those that answered. Without a key it looks for all nodes of the network; it works then
 // without a DHT too, as long as there are seeds.
 func (h *Host) survey(ctx context.Context, key ident.CID, seeds []peer.ID, most int) ([]Node, error) {
-	bounded, cancel := context.WithTimeout(ctx, h.timing.survey)
+	bounded, cancel := h.trips.Within(ctx, h.timing.survey)
 	defer cancel()
 	s := h.surveyor(most)
 	defer s.wg.Wait()

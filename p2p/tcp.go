@@ -11,7 +11,9 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
+	"holdfast/internal/pace"
 	"holdfast/internal/system/sockets"
+	"holdfast/p2p/conn"
 )
 
 // keepAliveAfter is libp2p's period for the connections that it dials.
@@ -22,16 +24,35 @@ type machineTCP struct {
 	*tcp.TcpTransport
 	upgrader transport.Upgrader
 	open     context.Context // names the machine
+	trips    *pace.Trips
+	limit    time.Duration // of a dial with its handshake
 }
 
 // DialWithUpdates implements transport.DialUpdater, which libp2p prefers to Dial.
 func (t machineTCP) DialWithUpdates(
 	ctx context.Context, a ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate,
 ) (transport.CapableConn, error) {
-	ctx, cancel := context.WithCancel(sockets.On(ctx, sockets.Of(t.open)))
+	ctx, cancel := t.trips.Within(sockets.On(ctx, sockets.Of(t.open)), t.limit)
 	defer cancel()
 	defer context.AfterFunc(t.open, cancel)()
 	return t.TcpTransport.DialWithUpdates(ctx, a, p, updates)
+}
+
+// timedDialer measures the round trip in which a TCP connection opens.
+type timedDialer struct {
+	tcp.ContextDialer
+	trips *pace.Trips
+	limit time.Duration
+}
+
+// DialContext implements tcp.ContextDialer.
+func (d timedDialer) DialContext(ctx context.Context, family, address string) (net.Conn, error) {
+	ctx, cancel := d.trips.ForAnswer(ctx, d.limit)
+	defer cancel()
+	ended := d.trips.Ask()
+	c, err := d.ContextDialer.DialContext(ctx, family, address)
+	ended(err == nil && !conn.IsNear(c))
+	return c, err
 }
 
 // Listen implements transport.Transport. The port is exclusive, so a second process on a node's port fails.

@@ -1,8 +1,15 @@
 package p2p
 
-import "time"
+import (
+	"time"
 
-// timing holds every duration that a host waits for. Tests shorten it.
+	"github.com/libp2p/go-libp2p/core/network"
+
+	"holdfast/internal/pace"
+)
+
+// timing holds every duration that a host waits for. Tests shorten it. The limits for other nodes' answers are those
+// of a usual line: pace.Trips lengthens them on a slow one.
 type timing struct {
 	dial      time.Duration // TCP, TLS and yamux with one address
 	hello     time.Duration // a hello, on either side, once there is a connection
@@ -63,3 +70,22 @@ func defaultTiming() timing {
 
 // look is how often a host looks at its addresses, its relays and its book.
 func (t timing) look() time.Duration { return t.retryMax / 12 }
+
+// libp2pLimit replaces libp2p's limits for a handshake, and for the choice of a stream's protocol. Those cannot grow.
+const libp2pLimit = 6 * pace.LongTrip
+
+// farExtra is what a peer on another machine gets beyond a usual limit. Its connection shows that it was alive.
+func farExtra(c network.Conn) time.Duration {
+	if isNear(c) {
+		return 0
+	}
+	return pace.LongTrip
+}
+
+// askOver is pace.Trips.Ask for a question over a connection, which may stay on this machine.
+func askOver(trips *pace.Trips, c network.Conn) (ended func(answered bool)) {
+	if isNear(c) {
+		return func(bool) {}
+	}
+	return trips.Ask()
+}

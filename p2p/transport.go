@@ -16,8 +16,8 @@ import (
 	"holdfast/p2p/conn"
 )
 
-// yamuxWindow is what a stream may send before the first acknowledgement. The
-// default of 256 KiB costs small transfers a third of their speed; more than this
+// yamuxWindow is what a stream may send unread, once the other side has acknowledged it. Until then yamux
+// sends 256 KiB, whatever is configured. Staying there costs small transfers a third of their speed; more than this
 // is memory that no limit counts.
 const yamuxWindow = 1 << 20
 

@@ -22,7 +22,7 @@ func (h *Host) Unanswered(ctx context.Context, answered []Node) []Node {
 			keys = append(keys, key)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timing.lookup)
+	ctx, cancel := h.trips.Within(ctx, h.timing.lookup)
 	defer cancel()
 	nodes := fan.Map(keys, lookedUpAtOnce, func(key ident.PublicKey) Node {
 		if e, ok := h.nodes.get(key); ok && !e.Signed.IsZero() {

@@ -98,7 +98,7 @@ func (h *Host) beginWalk() *walk {
 			return nil
 		}
 	}
-	ctx, stop := context.WithTimeout(h.alive, h.timing.walk)
+	ctx, stop := h.trips.Within(h.alive, h.timing.walk)
 	w := &walk{
 		h: h, begun: h.Now(), stop: stop, done: make(chan struct{}), slots: make(chan struct{}, leadsAtOnce),
 		subnets: make(map[string]*walked), met: make(map[peer.ID]Node), tried: make(map[lead]bool),

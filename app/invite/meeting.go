@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/wire"
 	"holdfast/p2p"
 	"holdfast/p2p/network/invitation"
@@ -92,7 +93,7 @@ func (t *meeting) read(ctx context.Context, slot ident.PublicKey) (all []opened,
 	var errs []error
 	nodes := keysOf(t.line.Nodes)
 	for _, r := range fan.Map(nodes, fan.All, func(node ident.PublicKey) (r result) {
-		ctx, cancel := context.WithTimeout(ctx, askLimit)
+		ctx, cancel := pace.Within(ctx, askLimit)
 		defer cancel()
 		r.letters, r.err = t.client.Get(ctx, node, slot)
 		return r
@@ -139,7 +140,7 @@ func (t *meeting) letter(key ident.PrivateKey, plain []byte, expires time.Time) 
 
 func (t *meeting) put(ctx context.Context, nodes []ident.PublicKey, letter ident.Signed) []error {
 	return fan.Map(nodes, fan.All, func(node ident.PublicKey) error {
-		ctx, cancel := context.WithTimeout(ctx, askLimit)
+		ctx, cancel := pace.Within(ctx, askLimit)
 		defer cancel()
 		return t.client.Put(ctx, node, letter)
 	})

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/typed"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/pass"
@@ -59,7 +60,7 @@ func (s Site) Claim(ctx context.Context, owner ident.PrivateKey, wanted func(l *
 	if err := k.Claim(ctx, h, owner, up); err != nil {
 		return false, err
 	}
-	limited, cancel := context.WithTimeout(ctx, Patience)
+	limited, cancel := pace.Within(ctx, Patience)
 	defer cancel()
 	_, _ = k.Refresh(limited, h) // so that the saved list has the claim; any later round does the same
 	return true, nil

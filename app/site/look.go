@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/node/identity"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
@@ -73,7 +74,7 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 
 // survey makes a round, and then asks the nodes that it has not found silent.
 func survey(ctx context.Context, n *pass.Network, h *p2p.Host, wait time.Duration) []networkrpc.Report {
-	limited, cancel := context.WithTimeout(ctx, wait)
+	limited, cancel := pace.Within(ctx, wait)
 	round, _ := n.Refresh(limited, h) // the reports show who is silent, and the saved list is a cache
 	cancel()
 	if n.List == nil {
@@ -83,14 +84,14 @@ func survey(ctx context.Context, n *pass.Network, h *p2p.Host, wait time.Duratio
 		answered, asked := round[node]
 		return asked && !answered
 	})
-	limited, cancel = context.WithTimeout(ctx, wait)
+	limited, cancel = pace.Within(ctx, wait)
 	defer cancel()
 	return networkrpc.Over(h).Survey(limited, nodes)
 }
 
 // greetAll learns where the nodes that have answered are. A request alone exchanges no hello.
 func greetAll(ctx context.Context, h *p2p.Host, reports []networkrpc.Report, wait time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	ctx, cancel := pace.Within(ctx, wait)
 	defer cancel()
 	fan.Each(reports, networkrpc.AtOnce, func(r networkrpc.Report) {
 		if r.Answered {

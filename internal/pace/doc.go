@@ -7,6 +7,7 @@
 //   - meter: the progress of one transfer, which the protocol reports through the context.
 //   - uploads: rows on their way to their holders.
 //   - request: a time limit that waits for a busy connection.
+//   - trips, limit: time limits that grow with the round trips of a slow line.
 //   - speeds: which node would send some bytes soonest.
 //   - trial: whether a further source would finish sooner.
 //   - gather: any k of n rows, for repair.

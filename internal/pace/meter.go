@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -33,6 +34,7 @@ type Connection interface {
 type Meter struct {
 	size   int64
 	upload bool
+	line   atomic.Pointer[Trips] // see Trips.Heed
 
 	mu          sync.Mutex
 	begun, last time.Time // last is when bytes have moved; begun if none have

@@ -17,10 +17,11 @@ const (
 	longestPause = 10 * time.Second
 )
 
-// Request has a time limit that lasts longer while its connection is busy. It is safe for concurrent use.
+// Request has a time limit that lasts longer while its connection is busy, or its line slow. It is safe for concurrent use.
 type Request struct {
-	meter  *Meter
-	cancel context.CancelCauseFunc
+	meter    *Meter
+	cancel   context.CancelCauseFunc
+	usualEnd time.Time
 
 	mu    sync.Mutex
 	timer *time.Timer
@@ -30,7 +31,7 @@ type Request struct {
 // StartRequest begins a request that moves about size bytes, and must be made with the returned context. That ends with
 // the cause context.DeadlineExceeded once the limit has passed and IsCarried is false. The caller calls End.
 func StartRequest(ctx context.Context, size int64, limit time.Duration) (context.Context, *Request) {
-	r := &Request{}
+	r := &Request{usualEnd: time.Now().Add(limit)}
 	ctx, r.cancel = context.WithCancelCause(ctx)
 	ctx, r.meter = StartUpload(ctx, size)
 	r.mu.Lock()
@@ -42,7 +43,8 @@ func StartRequest(ctx context.Context, size int64, limit time.Duration) (context
 func (r *Request) look() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.isCarried() {
+	hasTime := !r.ended && time.Since(r.usualEnd) < r.meter.line.Load().Stretch()
+	if hasTime || r.isCarried() {
 		r.timer.Reset(Still)
 	} else {
 		r.cancel(context.DeadlineExceeded)

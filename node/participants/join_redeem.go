@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
@@ -91,7 +92,7 @@ func approve(ctx context.Context, client networkrpc.Client, inviter ident.Public
 	if _, known := l.Participant(cert.Operator); err != nil || known {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, networkrpc.AskLimit)
+	limited, cancel := pace.Within(ctx, networkrpc.AskLimit)
 	defer cancel()
 	about, err := client.About(limited, inviter)
 	if err != nil {
@@ -144,7 +145,7 @@ func reach(ctx context.Context, inv invitation.Network, addrs []string) (*p2p.Ho
 	if err != nil {
 		return nil, nil, unreached(ctx, inv, err)
 	}
-	limited, cancel := context.WithTimeout(ctx, networkrpc.AskLimit)
+	limited, cancel := pace.Within(ctx, networkrpc.AskLimit)
 	defer cancel()
 	c, err := networkrpc.Over(h).Fetch(limited, inv.Inviter)
 	var l *network.List
@@ -201,7 +202,7 @@ var finalRefusals = []error{invitation.ErrUsed, invitation.ErrExpired, invitatio
 
 func send(ctx context.Context, client networkrpc.Client, inv invitation.Network, id ident.CID, request ident.Signed) (l *network.List, addrs []string, err error) {
 	for attempt := range attempts {
-		limited, cancel := context.WithTimeout(ctx, networkrpc.AskLimit)
+		limited, cancel := pace.Within(ctx, networkrpc.AskLimit)
 		l, addrs, err = client.Redeem(limited, inv.Inviter, id, inv.Secret, request)
 		cancel()
 		if errors.Is(err, invitation.ErrUnknown) && time.Now().After(inv.Expires) {

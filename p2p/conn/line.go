@@ -42,8 +42,8 @@ func (l *lineSigns) hear(n int, near bool, at int64) {
 	}
 }
 
-// isNear reports whether a connection stays on this machine.
-func isNear(c net.Conn) bool {
+// IsNear reports whether a connection stays on this machine.
+func IsNear(c net.Conn) bool {
 	own, isTCP := c.LocalAddr().(*net.TCPAddr)
 	other, isToTCP := c.RemoteAddr().(*net.TCPAddr)
 	if !isTCP || !isToTCP {

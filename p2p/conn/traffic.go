@@ -102,7 +102,7 @@ func (t *Traffic) Open() int {
 
 // meter puts the counting around a connection.
 func (t *Traffic) meter(c net.Conn) *Metered {
-	m := &Metered{Conn: c, traffic: t, line: &t.line, near: isNear(c)}
+	m := &Metered{Conn: c, traffic: t, line: &t.line, near: IsNear(c)}
 	m.open, m.shut = context.WithCancel(context.Background())
 	m.ends = ends{c.LocalAddr().String(), c.RemoteAddr().String()}
 	t.mu.Lock()

@@ -38,8 +38,8 @@ const (
 )
 
 const (
-	helloLimit   = 15 * time.Second // for the handshake and the hello
-	dialLimit    = 5 * time.Second
+	helloLimit   = 30 * time.Second // for the handshake and the hello
+	dialLimit    = 8 * time.Second  // bears a round trip of five seconds
 	callEvery    = 3 * time.Second
 	callWait     = 15 * time.Second
 	abandonLimit = 2 * time.Second // for a request to end after its context

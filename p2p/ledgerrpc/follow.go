@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p/rpc"
 )
@@ -107,7 +108,7 @@ type offer struct {
 // before others. Among equals it draws lots: a caller may have time for one turn only, and a liar
 // that always answers first would get it every time.
 func (f Follower) best(ctx context.Context, chain ledger.Chain, past map[ident.PublicKey]turns) (best offer, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, f.Limit)
+	ctx, cancel := pace.Within(ctx, f.Limit)
 	defer cancel()
 	nodes := slices.DeleteFunc(slices.Clone(f.Nodes(chain.Current())), func(n ident.PublicKey) bool { return past[n].out })
 	equals := 0

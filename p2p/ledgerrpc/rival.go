@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 )
 
@@ -37,7 +38,7 @@ func (f Follower) FindRival(ctx context.Context, chain ledger.Chain) (worst Riva
 	if chain.Len() < 2 {
 		return NoRival
 	}
-	ctx, cancel := context.WithTimeout(ctx, f.Limit)
+	ctx, cancel := pace.Within(ctx, f.Limit)
 	defer cancel()
 	for _, rival := range fan.Out(f.Nodes(chain.Current()), func(node ident.PublicKey) Rival { return f.rivalAt(ctx, node, chain) }) {
 		worst = max(worst, rival)

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/network"
 	"holdfast/p2p/rpc"
 )
@@ -42,7 +43,7 @@ func (c Client) RoundWithout(ctx context.Context, h Holder, self ident.PublicKey
 			break
 		}
 		merged := fan.Map(nodes, AtOnce, func(node ident.PublicKey) bool {
-			ctx, cancel := context.WithTimeout(ctx, AskLimit)
+			ctx, cancel := pace.Within(ctx, AskLimit)
 			defer cancel()
 			records, err := c.Exchange(ctx, node, h.List())
 			if err == nil {
@@ -69,7 +70,7 @@ type Report struct {
 // Survey asks nodes about themselves, and returns the reports in their order.
 func (c Client) Survey(ctx context.Context, nodes []ident.PublicKey) []Report {
 	return fan.Map(nodes, 4*AtOnce, func(node ident.PublicKey) Report {
-		ctx, cancel := context.WithTimeout(ctx, surveyLimit)
+		ctx, cancel := pace.Within(ctx, surveyLimit)
 		defer cancel()
 		about, err := c.About(ctx, node)
 		if refusal, ok := errors.AsType[*rpc.Refusal](err); ok {

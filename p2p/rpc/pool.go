@@ -129,6 +129,9 @@ func (t *ticket) do(ctx context.Context, f func(c *Call) error) error {
 // the call after that. Stale says that the stream was closed by the peer before.
 func (t *ticket) run(ctx context.Context, c *Call, f func(c *Call) error) (stale bool, err error) {
 	stop := context.AfterFunc(ctx, c.stream.Reset)
+	if timed, ok := c.stream.(pace.Timed); ok {
+		timed.Trips().Heed(ctx)
+	}
 	c.out.meter = pace.Of(ctx)
 	c.out.meter.Open(c.stream)
 	err = f(c)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/catalog"
@@ -168,7 +169,7 @@ func (c *checkpointer) nextRound(ctx context.Context, over <-chan struct{}) (*ro
 	select {
 	case <-over:
 	default:
-		looking, cancel := context.WithTimeout(ctx, poll.AskLimit)
+		looking, cancel := pace.Within(ctx, poll.AskLimit)
 		defer cancel()
 		if nodes, err := c.findNodes(looking); err == nil {
 			return c.newRound(nodes)

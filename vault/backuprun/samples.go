@@ -10,6 +10,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 	"holdfast/vault/holders"
@@ -90,7 +91,7 @@ func (r *reservoir) offer(ref shardrpc.Ref) {
 // askSamples asks holders at once whether they have all their samples. Those that give no answer are left out.
 // One that members have given up has to let them be read: it may list what it cannot show, or withhold it.
 func (s sampler) askSamples(ctx context.Context, drawn samples, limit time.Duration) map[ident.PublicKey]bool {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := pace.Within(ctx, limit)
 	defer cancel()
 	lost, answers := s.weights().Lost(), map[ident.PublicKey]bool{}
 	round := s.stragglers().Begin()
@@ -155,7 +156,7 @@ type failedSample struct {
 
 // readSamples reads from holders at once, until the limit.
 func (s sampler) readSamples(ctx context.Context, drawn map[ident.PublicKey][]shardrpc.Challenge, limit time.Duration) failedSamples {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := pace.Within(ctx, limit)
 	defer cancel()
 	failed := failedSamples{}
 	var mu sync.Mutex

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
@@ -124,7 +125,7 @@ func (chg *Changer) askKeys(ctx context.Context, next *ledger.Charter) (renewal,
 
 // askKey asks a node for its vote key for the successor of the charter in force.
 func (chg *Changer) askKey(ctx context.Context, m ledger.Member) (OwnKey, error) {
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	ctx, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
 	n, err := chg.Host.Node(ctx, m.Node)
 	if err != nil {
@@ -204,7 +205,7 @@ func (chg *Changer) admitMembers(ctx context.Context, next ledger.Charter) error
 
 // forgotten reports whether a member says that it does not know the vault.
 func (chg *Changer) forgotten(ctx context.Context, m ledger.Member) bool {
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	ctx, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
 	_, err := chg.Member(m).Heads(ctx, chg.Vault(), [16]byte{})
 	return errors.Is(err, ledgerrpc.ErrUnknownVault)

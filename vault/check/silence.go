@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
 	"holdfast/vault/object"
@@ -44,7 +45,7 @@ func (p patient) Has(ctx context.Context, refs []shardrpc.Ref) ([]bool, error) {
 	if err := p.q.of(p.node); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkPatience)
+	ctx, cancel := pace.Within(ctx, checkPatience)
 	defer cancel()
 	has, err := p.Holder.Has(ctx, refs)
 	if err != nil && !errors.Is(err, shardrpc.ErrBusy) && !p.over() {

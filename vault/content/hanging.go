@@ -21,7 +21,7 @@ import (
 // three seconds.
 // One that is only slow is not named. The work goes on at the pace of the others.
 
-// hangsAfter is how long a holder may be silent that was asked for something.
+// hangsAfter is how long a holder may be silent that was asked for something, on a usual line.
 const hangsAfter = 3 * time.Second
 
 // hanging is since when holders that were asked have not answered. It is safe for concurrent
@@ -44,8 +44,8 @@ type asking struct {
 const lastBytes = 500 * time.Millisecond
 
 // wasLetGo reports whether a holder is silent only because its requests were given up while it was sending.
-func (a *asking) wasLetGo(silent time.Duration) bool {
-	isAwaited := a.open > 0 && time.Since(a.begun) >= hangsAfter
+func (a *asking) wasLetGo(silent, limit time.Duration) bool {
+	isAwaited := a.open > 0 && time.Since(a.begun) >= limit
 	return !isAwaited && silent <= min(time.Since(a.since), time.Since(a.ended)+lastBytes)
 }
 
@@ -93,14 +93,14 @@ func (h *hanging) answered(node ident.PublicKey, err error) {
 
 // names returns how those are called that were asked so long ago, and of which nothing has
 // come for as long.
-func (h *hanging) names(silent func(node ident.PublicKey) time.Duration) (all []string) {
+func (h *hanging) names(silent func(node ident.PublicKey) time.Duration, limit time.Duration) (all []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for node, a := range h.asked {
-		if a.since.IsZero() || time.Since(a.since) < hangsAfter {
+		if a.since.IsZero() || time.Since(a.since) < limit {
 			continue
 		}
-		if quiet := silent(node); quiet < hangsAfter || a.wasLetGo(quiet) {
+		if quiet := silent(node); quiet < limit || a.wasLetGo(quiet, limit) {
 			continue
 		}
 		if name := h.name(node); !slices.Contains(all, name) {
@@ -143,5 +143,5 @@ func (fet *Fetcher) Hanging() []string {
 	if fet.Line.Away() > 0 || fet.Line.Silent() >= hangsAfter {
 		return nil // it is this machine's line
 	}
-	return fet.hanging.names(fet.Host.SilentFor)
+	return fet.hanging.names(fet.Host.SilentFor, hangsAfter+fet.Host.Stretch())
 }

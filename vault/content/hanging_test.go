@@ -34,7 +34,7 @@ func TestAHolderThatWasSendingWhenItLostATrialDoesNotHang(t *testing.T) {
 				h.ask(node)
 				time.Sleep(c.askedAgain)
 			}
-			if named := h.names(func(ident.PublicKey) time.Duration { return time.Since(heard) }); len(named) > 0 != c.hangs {
+			if named := h.names(func(ident.PublicKey) time.Duration { return time.Since(heard) }, hangsAfter); len(named) > 0 != c.hangs {
 				t.Errorf("%s: %v hang", name, named)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/poll"
@@ -36,7 +37,7 @@ func UnfinishedEntries(ctx context.Context, rep *replica.Replica) []Unfinished {
 		if a.Err != nil {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, poll.AskLimit) // a liar can name thousands
+		limited, cancel := pace.Within(ctx, poll.AskLimit) // a liar can name thousands
 		for _, h := range a.Value.Lanes {
 			lock := rep.History.OpenLock(a.Value, h.Lane)
 			if lock == (ledger.Lock{}) || h.Lane == rep.Device() {

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
@@ -31,7 +32,7 @@ func Gather(ctx context.Context, s *vault.Session) (Facts, *network.List, error)
 		return Facts{}, nil, err
 	}
 	list := n.List
-	limited, cancel := context.WithTimeout(ctx, askLimit)
+	limited, cancel := pace.Within(ctx, askLimit)
 	defer cancel()
 	up := slices.DeleteFunc(list.Nodes(), func(node ident.PublicKey) bool { return !round[node] })
 	fan.Each(up, networkrpc.AtOnce, func(node ident.PublicKey) { _, _ = s.Replica.Host.Greet(limited, node) }) // one that fails is unusable
@@ -75,14 +76,14 @@ func (f *Facts) addEmptied(ch ledger.Charter, st status.Status) {
 }
 
 func refresh(ctx context.Context, s *vault.Session) (*pass.Network, network.Round, error) {
-	first, cancel := context.WithTimeout(ctx, askLimit)
+	first, cancel := pace.Within(ctx, askLimit)
 	defer cancel()
 	n, round, err := pass.OfVault(first, s.Replica.Home.Dir, s.Replica.Host, s.Replica.Charter())
 	if n == nil {
 		return nil, nil, err
 	}
 	if !answered(round) { // a silent member has used up the time in which the list was found
-		second, cancel := context.WithTimeout(ctx, askLimit)
+		second, cancel := pace.Within(ctx, askLimit)
 		defer cancel()
 		if round, err = n.Refresh(second, s.Replica.Host); !answered(round) {
 			return nil, nil, err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/networkrpc"
@@ -59,7 +60,7 @@ func FindDepartures(ctx context.Context, host *p2p.Host, chain ledger.Chain, now
 	if len(leavers) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, candidatesLimit)
+	ctx, cancel := pace.Within(ctx, candidatesLimit)
 	defer cancel()
 	closed := make(chan bool, 1)
 	go func() {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/replica/history"
 )
@@ -35,7 +36,7 @@ func (rep *Replica) fetchBatch(ctx context.Context, links []history.Link) error 
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	ctx, cancel := context.WithTimeout(ctx, batchLimit)
+	ctx, cancel := pace.Within(ctx, batchLimit)
 	defer cancel()
 	names := make([]ident.CID, len(links))
 	for i, l := range links {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -262,7 +263,7 @@ func (rep *Replica) cut(ctx context.Context, lane ident.PublicKey, keep int64) e
 // meet adds the addresses of new members to the profile, as far as the network knows
 // them: one day the others may all be gone.
 func (rep *Replica) meet(ctx context.Context, before ledger.Charter) error {
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	ctx, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
 	var nodes []p2p.Node
 	for _, m := range rep.charter.Members {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/poll"
 )
@@ -17,7 +18,7 @@ const introducerLimit = 3 * time.Second
 // AskIntroducer asks one member which entry introduces a segment, and caches that entry's body. The entry is in the
 // verified history. The caller checks whether it has the segment.
 func (rep *Replica) AskIntroducer(ctx context.Context, segment ident.CID) (history.Link, error) {
-	ctx, cancel := context.WithTimeout(ctx, introducerLimit)
+	ctx, cancel := pace.Within(ctx, introducerLimit)
 	defer cancel()
 	m, begun := rep.readiest()[0], time.Now()
 	body, err := rep.Member(m).BodyWith(ctx, rep.vault, segment)

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/replica/poll"
@@ -49,7 +50,7 @@ func (rep *Replica) confirmShards(ctx context.Context, eff ledger.Effect) (confi
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	ctx, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
 	var mu sync.Mutex
 	var group sync.WaitGroup

@@ -12,6 +12,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/steps"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -146,7 +147,7 @@ func (c rollCall) beginStep(ctx context.Context, rolls []roll) *steps.Step {
 // takeInventory compares what a holder signs with what the ledger says. Of what differs
 // it is asked for each shard: what it has besides, for a commit under way, is no fault.
 func (c rollCall) takeInventory(ctx context.Context, m *custody.Map, r *roll, want *custody.Digests) error {
-	short, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	short, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
 	inv, err := c.inventory(short, r.node)
 	if err != nil {
@@ -242,7 +243,7 @@ func (c rollCall) challenge(ctx context.Context, r *roll) error {
 // audit asks a holder for some groups.
 func (c rollCall) audit(ctx context.Context, node ident.PublicKey, some []shardrpc.Challenge) (outcomes []shardrpc.Outcome, err error) {
 	err = c.whileBusy(ctx, func() (err error) {
-		short, cancel := context.WithTimeout(ctx, poll.AskLimit)
+		short, cancel := pace.Within(ctx, poll.AskLimit)
 		defer cancel()
 		outcomes, err = c.shelf(node).Audit(short, some)
 		return err

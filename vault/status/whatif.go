@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -161,7 +162,7 @@ func (insp *Inspector) weighWithout(ctx context.Context, st *Status, parties []P
 	insp.countVoters(st, st.gone)
 	st.Room = insp.holders.Room(st.up, st.gone)
 	if len(cut) > 0 {
-		ctx, cancel := context.WithTimeout(ctx, sparesLimit)
+		ctx, cancel := pace.Within(ctx, sparesLimit)
 		defer cancel()
 		_, _ = insp.Host.Nodes(ctx) // the nodes that answer in time are known afterwards
 	}

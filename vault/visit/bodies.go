@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/replica/history"
@@ -49,7 +50,7 @@ func (v *Visit) ReadAs(key ident.PrivateKey) error {
 func fetchEach[T any](ctx context.Context, members []ledger.Member, links []history.Link,
 	read func(context.Context, ledger.Member, history.Link) (T, int, error), keep func(history.Link, T),
 ) {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := pace.Within(ctx, readLimit)
 	defer cancel()
 	var last atomic.Pointer[ident.PublicKey] // the member that answered last has a head start
 	var failures, bytes atomic.Int64

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/replica/history"
@@ -69,7 +70,7 @@ func (v *Visit) unprovedExpiries(cases []requests.Case, from map[ident.CID]time.
 // ifSilent returns a lane and the time of its last snapshot, unless that was made since a time. Holds and tag records
 // are no sign of life. Of a lane that is too long to read, it returns the newest entries.
 func (v *Visit) ifSilent(ctx context.Context, d descent, since time.Time) (links []history.Link, last time.Time) {
-	ctx, cancel := context.WithTimeout(ctx, 2*poll.AskLimit) // there may be many devices
+	ctx, cancel := pace.Within(ctx, 2*poll.AskLimit) // there may be many devices
 	defer cancel()
 	for {
 		page := v.descend(ctx, &d, func(l history.Link) bool { return last.IsZero() && l.ShowsLife() })

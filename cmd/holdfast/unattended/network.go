@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
 	"holdfast/vault/local"
@@ -43,7 +44,7 @@ func AwaitVault(ctx context.Context, a *cli.App, where lookup.Lookup, limit time
 
 // Answers reports whether a quorum of a vault's members answers now. It takes no lock.
 func Answers(ctx context.Context, a *cli.App, where lookup.Lookup) bool {
-	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	ctx, cancel := pace.Within(ctx, probeLimit)
 	defer cancel()
 	where.Options = local.Options{Book: a.Options().Book}
 	return askMembers(ctx, where) == nil

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
+	"holdfast/internal/pace"
 	"holdfast/internal/prose"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
@@ -174,7 +175,7 @@ func reminderWindow(ctx context.Context, a *cli.App, place access.PlaceFlags) (t
 	if err != nil {
 		return 0, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	ctx, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
 	v, err := visit.Open(ctx, where)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
 	"holdfast/p2p/networkrpc"
@@ -30,7 +31,7 @@ func (n *Network) Claim(ctx context.Context, h *p2p.Host, owner ident.PrivateKey
 	}
 	client := networkrpc.Over(h)
 	errs := fan.Map(nodes, networkrpc.AtOnce, func(node ident.PublicKey) error {
-		ctx, cancel := context.WithTimeout(ctx, networkrpc.AskLimit)
+		ctx, cancel := pace.Within(ctx, networkrpc.AskLimit)
 		defer cancel()
 		err := client.Claim(ctx, node, n.ID, claim)
 		if errors.Is(err, network.ErrStranger) && n.List != nil { // the admission has not reached it yet
@@ -85,7 +86,7 @@ func IsNeeded(ctx context.Context, home string, h *p2p.Host, node ident.PublicKe
 }
 
 func isClosed(ctx context.Context, h *p2p.Host, node ident.PublicKey) bool {
-	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	ctx, cancel := pace.Within(ctx, probeLimit)
 	defer cancel()
 	_, err := networkrpc.Over(h).About(ctx, node)
 	return err == nil

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
 	"holdfast/p2p/networkrpc"
@@ -108,7 +109,7 @@ type fetched struct {
 }
 
 func fetchFrom(ctx context.Context, client networkrpc.Client, node ident.PublicKey) (f fetched) {
-	ctx, cancel := context.WithTimeout(ctx, networkrpc.AskLimit)
+	ctx, cancel := pace.Within(ctx, networkrpc.AskLimit)
 	defer cancel()
 	c, err := client.Fetch(ctx, node)
 	if err != nil {

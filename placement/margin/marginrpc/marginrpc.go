@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/rpc"
@@ -83,7 +84,7 @@ func Serve(r rpc.Registrar, of func(ctx context.Context, vault ident.CID) (margi
 
 // Ask returns what the members of a vault say. The report has no level if none of them answers.
 func Ask(ctx context.Context, opener rpc.Opener, ch ledger.Charter) margin.Report {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := pace.Within(ctx, askLimit)
 	defer cancel()
 	all := fan.Map(ch.Members, fan.All, func(m ledger.Member) margin.Report {
 		found, _ := AskOne(ctx, opener, m.Node, ch.ID()) // a member that is down, or of an older release, has no say

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/vault/replica/denial"
 	"holdfast/vault/replica/poll"
@@ -58,7 +59,7 @@ func Confirmations(ctx context.Context, c poll.Council, charters []ledger.Charte
 		return nil, fmt.Errorf("ask what guardians confirm: %w", denial.Wrap(poll.ErrNetwork, poll.NoneAnswers(answers)))
 	}
 	newest := newestConfirmations(answers, charters)
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit) // for handing on: whoever looks does not wait for the slow
+	ctx, cancel := pace.Within(ctx, poll.AskLimit) // for handing on: whoever looks does not wait for the slow
 	defer cancel()
 	var out []Confirmed
 	for _, g := range c.InForce.Guardians {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/vault/replica/poll"
 )
@@ -49,7 +50,7 @@ func undoAhead(ctx context.Context, c poll.Council, key ident.PrivateKey, cases 
 				if err != nil || ctx.Err() != nil {
 					return
 				}
-				limited, done := context.WithTimeout(ctx, poll.AskLimit)
+				limited, done := pace.Within(ctx, poll.AskLimit)
 				_, _ = c.Member(m).Undo(limited, c.InForce.ID(), signed) // undoOne asks again, and reports
 				done()
 			}

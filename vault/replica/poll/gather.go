@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/vault/replica/straggler"
 )
@@ -44,7 +45,7 @@ const BesideOthers = 3 * time.Second
 // late beside the others, or at the limit; whoever has not answered by then has the context's
 // error. It waits for everything that it started.
 func Gather[T any](ctx context.Context, members []ledger.Member, w Wait, ask func(context.Context, ledger.Member) (T, error)) []Answer[T] {
-	ctx, cancel := context.WithTimeout(ctx, w.Limit)
+	ctx, cancel := pace.Within(ctx, w.Limit)
 	defer cancel()
 	round := w.stragglers.Begin()
 	defer round.End()

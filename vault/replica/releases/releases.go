@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/replica/poll"
@@ -230,7 +231,7 @@ func findRequests(ctx context.Context, c poll.Council, r *Set) {
 		}
 		// An honest member has little more than the requests of releases.
 		left := len(r.Certs) + maxUnreleased
-		limited, cancel := context.WithTimeout(ctx, poll.AskLimit*time.Duration(left/maxUnreleased))
+		limited, cancel := pace.Within(ctx, poll.AskLimit*time.Duration(left/maxUnreleased))
 		// What one member does not know, or show, the next may.
 		err := c.EachPage(limited, c.Member(m), func(page []ledger.Case) bool {
 			for _, k := range page {

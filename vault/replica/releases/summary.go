@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/replica/poll"
@@ -99,7 +100,7 @@ func fetchArchive(ctx context.Context, m poll.Seat, vault ident.CID, before time
 	if !ok {
 		return nil, errNoArchive
 	}
-	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit*time.Duration(1+want.Size/slowestRate))
+	ctx, cancel := pace.Within(ctx, poll.AskLimit*time.Duration(1+want.Size/slowestRate))
 	defer cancel()
 	list := new(archive)
 	for from, size := int64(1), int64(0); size < want.Size; {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/vault/replica/poll"
 )
@@ -70,7 +71,7 @@ func (r *Set) lookUp(ctx context.Context, m poll.Seat, wanted map[ident.CID]bool
 		if !wanted[c.Content.Request] {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, poll.AskLimit)
+		limited, cancel := pace.Within(ctx, poll.AskLimit)
 		page, err := m.Cases(limited, c.Content.Vault, c.Content.CID())
 		late := limited.Err() != nil
 		cancel()

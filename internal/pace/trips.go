@@ -1,0 +1,92 @@
+package pace
+
+import (
+	"sync"
+	"time"
+)
+
+// This file holds the rule of how long a machine waits on a slow line. A dead node completes no round trip, so it
+// lengthens no wait while others answer.
+
+const (
+	// LongTrip is the longest round trip that time limits bear.
+	LongTrip = 5 * time.Second
+	// LongestStretch is the most that a limit grows.
+	LongestStretch = tripsInWork * LongTrip
+
+	usualTrip  = 250 * time.Millisecond // every limit has room for these
+	tripMemory = 2 * time.Minute
+
+	tripsInWork   = 12 // a first request through a relay that must be dialled takes about ten
+	tripsInAnswer = 2  // a packet may be lost once
+)
+
+// Trips knows the round trips from this machine to others. The zero value is ready, and it is safe for concurrent use.
+type Trips struct {
+	mu        sync.Mutex
+	slowest   time.Duration
+	at        time.Time // when that was measured
+	answered  time.Time // when any was
+	open      int       // questions without an answer yet
+	insisting int
+}
+
+// Ask notes a question to another machine. The caller calls ended, and only the first call counts.
+func (t *Trips) Ask() (ended func(answered bool)) {
+	t.count(&t.open, 1)
+	asked := time.Now()
+	var once sync.Once
+	return func(answered bool) {
+		once.Do(func() {
+			if answered {
+				t.note(time.Since(asked))
+			}
+			t.count(&t.open, -1)
+		})
+	}
+}
+
+// Insist says that too few machines have answered, until end is called.
+func (t *Trips) Insist() (end func()) {
+	t.count(&t.insisting, 1)
+	return func() { t.count(&t.insisting, -1) }
+}
+
+func (t *Trips) count(counter *int, change int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	*counter += change
+}
+
+func (t *Trips) note(trip time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.answered = time.Now()
+	if trip >= t.slowest || !isRemembered(t.at) {
+		t.slowest, t.at = min(trip, LongTrip), t.answered
+	}
+}
+
+func isRemembered(at time.Time) bool { return time.Since(at) < tripMemory }
+
+// Stretch returns what is added now to the usual limit of work on this line.
+func (t *Trips) Stretch() time.Duration { return t.stretch(tripsInWork) }
+
+// stretch returns what is added now to the limit for so many round trips. Nil adds nothing.
+//
+// SPEC: Each of these limits grows by twelve times what the slowest round trip of the last two minutes took beyond a quarter of a second.
+func (t *Trips) stretch(trips int) (extra time.Duration) {
+	if t == nil {
+		return 0
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if isRemembered(t.at) {
+		extra = time.Duration(trips) * max(t.slowest-usualTrip, 0)
+	}
+	tooFewAnswer := t.insisting > 0 || !isRemembered(t.answered)
+	if tooFewAnswer && t.open > 0 {
+		return max(extra, LongTrip)
+	}
+	return extra
+}
