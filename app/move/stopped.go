@@ -24,9 +24,9 @@ type Stoppage struct {
 	MustJoin bool     // this machine cannot make a vault before it has joined the network
 }
 
-// StoppageOf goes by the last Sync. It finds none in a store of one's own, whose disks have other cures.
+// StoppageOf goes by the last Sync, or a further one if that has only read. It finds none in a store of one's own, whose disks have other cures.
 func StoppageOf(ctx context.Context, s *vault.Session) (_ Stoppage, stopped bool) {
-	st := Stoppage{Voters: s.Replica.Voters()}
+	st := Stoppage{Voters: s.Replica.ConfirmedVoters(ctx)}
 	if st.Accept() || len(s.Replica.Heard()) == 0 || situation.IsOneStore(s.Replica.Charter()) {
 		return st, false
 	}

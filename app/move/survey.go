@@ -132,7 +132,7 @@ func (m *Move) openAs(ctx context.Context, name string) (_ *source, err error) {
 	if s.Session, err = vault.Open(ctx, m.Home, name, o); err != nil {
 		return nil, err
 	}
-	if s.standing, err = s.Replica.Sync(ctx); err == nil {
+	if s.standing, err = s.Replica.SyncToJudge(ctx); err == nil {
 		err = s.Replica.CheckRead()
 	}
 	if err == nil {

@@ -31,6 +31,7 @@ type ClaimOptions struct {
 	Rights    ledger.Rights
 	Options   local.Options
 	Enrol     bool          // record the device in the owner's lane (needs a quorum)
+	Judges    bool          // the caller says whether the vault has a quorum, so a claim that only reads waits for one too
 	Life      time.Duration // of the grant; 0 for ever
 	Resume    bool          // use again what an earlier claim with the same Life has left under the name; with Enrol, enrol that device
 }
@@ -48,7 +49,7 @@ type Claimed struct {
 // words or a network without it, and the error says so.
 func Claim(ctx context.Context, h local.Home, c ClaimOptions) (Claimed, error) {
 	c.Options = h.WithBook(c.Options.WithDefaults())
-	c.Options.Reads = !c.Enrol
+	c.Options.Reads = !c.Enrol && !c.Judges
 	if !c.Vault.Defined() {
 		c.Vault = c.Kit.Vault
 	}

@@ -38,16 +38,18 @@ type Replica struct {
 	Releases *releases.Set
 	Index    *index.Index // replaced when it is damaged or an entry becomes void
 
-	vault      ident.CID
-	chain      ledger.Chain
-	charter    ledger.Charter // in force, as far as this machine knows
-	missed     ledger.Entry   // of a successor that was proved and did not arrive
-	heard      []poll.Answer[ledger.Heads]
-	doubt      error // see Doubt
-	forbidding int   // members that refused the grant at the last Pull
-	clock      *clock
-	joined     bool      // the host has started
-	hunted     time.Time // when other nodes were last asked for newer charters
+	vault       ident.CID
+	chain       ledger.Chain
+	charter     ledger.Charter // in force, as far as this machine knows
+	missed      ledger.Entry   // of a successor that was proved and did not arrive
+	heard       []poll.Answer[ledger.Heads]
+	doubt       error // see Doubt
+	secondRound secondRound
+	judges      bool // see SyncToJudge
+	forbidding  int  // members that refused the grant at the last Pull
+	clock       *clock
+	joined      bool      // the host has started
+	hunted      time.Time // when other nodes were last asked for newer charters
 
 	paces, linkPaces paces // of bodies, and of links
 
@@ -75,7 +77,7 @@ func (rep *Replica) Heard() []poll.Answer[ledger.Heads] { return rep.heard }
 
 // Council returns the members of the charter in force, asked as this device.
 func (rep *Replica) Council() poll.Council {
-	return poll.Council{InForce: rep.charter, Chain: rep.Chain(), Grants: rep.History.GrantOf, Now: rep.vouchedNow, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.Options.Reads, Warn: rep.Options.Warn, Stragglers: rep.Stragglers}
+	return poll.Council{InForce: rep.charter, Chain: rep.Chain(), Grants: rep.History.GrantOf, Now: rep.vouchedNow, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.onlyReads(), Warn: rep.Options.Warn, Stragglers: rep.Stragglers}
 }
 
 // CharterNamed returns one of the charters that have been in force.

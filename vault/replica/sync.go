@@ -23,7 +23,7 @@ func (rep *Replica) AskHeads(ctx context.Context) ([]poll.Answer[ledger.Heads], 
 	told := false
 	for {
 		known := rep.chain.Current().CID()
-		answers, err := rep.askHeadsOnce(ctx)
+		answers, err := rep.askHeadsTwice(ctx)
 		if err != nil {
 			return nil, poll.Standing{}, err
 		}

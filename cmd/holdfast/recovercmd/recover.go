@@ -145,7 +145,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		return access.WithBootstrapHint(err)
 	}
 	restores := f.restore.Options.Target != ""
-	claim.Life, claim.Resume = recoverLife, restores
+	claim.Life, claim.Resume, claim.Judges = recoverLife, restores, !restores
 	h, err := cli.Home()
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		}
 	}()
 	if !restores {
-		defer warnWithoutQuorum(a, got.Charter, got.Standing)
+		defer warnWithoutQuorum(a, got.Charter, got.Standing.Answers)
 		return vaulttext.Claimed(ctx, a, h, got, ledger.Read, "recover")
 	}
 	a.Vault = got.Profile.Name
@@ -188,7 +188,7 @@ func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st po
 		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // setup reports that
 		return machines
 	})
-	warnWithoutQuorum(f.plan.App, s.Replica.Charter(), st)
+	warnWithoutQuorum(f.plan.App, s.Replica.Charter(), s.Replica.ConfirmedVoters(ctx).Able)
 	f.plan.printNext(f.setupSteps(ctx, s))
 	return err
 }
@@ -196,8 +196,8 @@ func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st po
 // warnWithoutQuorum is for a vault in a network. The disks of a store show a newer vault themselves.
 //
 // SPEC: A recovery without a quorum warns that a newer vault may exist, and keeps its exit code.
-func warnWithoutQuorum(a *cli.App, c ledger.Charter, st poll.Standing) {
-	if st.Answers < c.Quorum() && !situation.IsOneStore(c) {
+func warnWithoutQuorum(a *cli.App, c ledger.Charter, voters int) {
+	if voters < c.Quorum() && !situation.IsOneStore(c) {
 		a.Warn("this vault has no quorum and takes no backups, so a newer vault may exist; if a move was begun, recover the later backups with the new kit too")
 	}
 }

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"holdfast/internal/dev/virtualnet"
+	"holdfast/internal/prose"
 )
 
 const (
@@ -63,6 +65,7 @@ func draw(seed uint64) story {
 		s.lines = append(s.lines, drawLine(r))
 	}
 	s.drawTroubles(r)
+	s.drawRouters(r)
 	return s
 }
 
@@ -80,6 +83,35 @@ func drawLine(r *rand.Rand) virtualnet.Line {
 		Up: up, Down: int64(float64(up) * spread(r, 1, 10)),
 		Delay: milliseconds(2, 80), Jitter: milliseconds(1, 5), Queue: milliseconds(30, 600),
 	}
+}
+
+// drawRouters gives three seeds of every seven a modem whose deep queue other traffic fills, and three closed shops.
+// The owner and the shop that drains stay open, and are the first relays.
+func (s *story) drawRouters(r *rand.Rand) {
+	turn := s.seed % 7
+	if slices.Contains([]uint64{2, 3, 4}, turn) {
+		l := &s.lines[r.IntN(2)*r.IntN(s.shops)]
+		l.Busy, l.Queue = true, time.Duration(spread(r, 1000, 5000))*time.Millisecond
+	}
+	if slices.Contains([]uint64{3, 4, 5}, turn) {
+		for range 1 + s.shops/4 {
+			s.lines[firstBystander+r.IntN(s.shops-firstBystander)].Closed = true
+		}
+	}
+}
+
+func (s story) hasRelays() bool {
+	return slices.ContainsFunc(s.lines, func(l virtualnet.Line) bool { return l.Closed })
+}
+
+// longestTrip returns the longest wait behind other traffic.
+func (s story) longestTrip() (trip time.Duration) {
+	for _, l := range s.lines {
+		if l.Busy {
+			trip = max(trip, l.Queue)
+		}
+	}
+	return trip
 }
 
 // drawTroubles gives one operation an outage. Where a quorum can spare a member, it may give some others a sick node.
@@ -109,6 +141,7 @@ func (s story) String() string {
 	for i, l := range s.lines {
 		fmt.Fprintf(&text, "\nshop%d: %.1f Mbit/s up, %.1f down, delay %v, queue %v",
 			i+1, float64(l.Up)/virtualnet.Mbit, float64(l.Down)/virtualnet.Mbit, l.Delay, l.Queue)
+		text.WriteString(prose.Mark(l.Busy, ", filled by others") + prose.Mark(l.Closed, ", behind relays"))
 	}
 	for _, op := range operations() {
 		if t, has := s.troubles[op.name]; has {
@@ -131,7 +164,7 @@ func TestTwentySeedsDrawEveryKind(t *testing.T) {
 	for seed := range uint64(20) {
 		all += draw(seed+1).String() + "\n"
 	}
-	for _, kind := range []string{"3 shops", "8 shops", "35 MB of files", "object of 35 MB", "shop1 is cut off", string(hangs), string(drips)} {
+	for _, kind := range []string{"3 shops", "8 shops", "35 MB of files", "object of 35 MB", "shop1 is cut off", string(hangs), string(drips), "filled by others", "behind relays"} {
 		if !strings.Contains(all, kind) {
 			t.Errorf("no seed draws %q:\n%s", kind, all)
 		}

@@ -20,6 +20,7 @@ import (
 const (
 	timeFactor   = 3                // times what all of an operation's bytes take over the slowest uplink
 	timeAllowed  = 5 * time.Minute  // beside that, for round trips and fixed waits
+	tripsAllowed = 100              // and so many waits in a queue that other traffic fills
 	sickAllowed  = 10 * time.Minute // and for the deadlines that a sick node uses up
 	repairFactor = 2.5              // times k bytes for each lost byte
 	changeBytes  = mb / 2           // beside that, for each member of each vault
@@ -85,7 +86,7 @@ func (w *world) limit(l load) time.Duration {
 	if has && t.kind != outage {
 		t.lasts = sickAllowed
 	}
-	return timeFactor*w.overSlowestLine(l) + timeAllowed + t.lasts
+	return timeFactor*w.overSlowestLine(l) + timeAllowed + tripsAllowed*w.longestTrip() + t.lasts
 }
 
 func (w *world) judgeRepairBytes(sent, lost int64) {

@@ -23,6 +23,8 @@ const (
 	firstBystander = 2
 	// dripRate is half of what the protocol's deadlines allow, in bytes a second.
 	dripRate = 2 << 10
+	// relaysSettle is ample time for a closed shop to find that out, and to reserve at relays.
+	relaysSettle = 3 * time.Minute
 )
 
 // world is a story while it is played.
@@ -52,6 +54,9 @@ func newWorld(s *streettest.Street, drawn story) *world {
 		vaults: map[*shop]string{}, kits: map[*shop]string{}, excused: map[*shop]bool{}, grudges: map[[2]*shop]bool{},
 	}
 	w.owner = s.Found(offer, drawn.lines[:drawn.shops]...)[0]
+	if drawn.hasRelays() {
+		time.Sleep(relaysSettle)
+	}
 	w.createVault(w.owner)
 	return w
 }
@@ -110,7 +115,7 @@ func (w *world) forget(s *shop) { w.Must(os.RemoveAll(s.Home().Cache)) }
 // quickly lifts the lines' limits for work that is not timed, since waiting costs CPU time.
 func (w *world) quickly(work func()) {
 	for _, s := range w.Shops {
-		s.Machine.SetLine(virtualnet.Line{Delay: s.Line.Delay})
+		s.Machine.SetLine(virtualnet.Line{Delay: s.Line.Delay, Closed: s.Line.Closed})
 	}
 	work()
 	for _, s := range w.Shops {
@@ -129,7 +134,7 @@ func (w *world) strike(t trouble) (end func()) {
 		case t.kind == hangs:
 			s.Machine.SetHangs(on)
 		case on:
-			s.Machine.SetLine(virtualnet.Line{Up: dripRate, Down: dripRate, Delay: s.Line.Delay})
+			s.Machine.SetLine(virtualnet.Line{Up: dripRate, Down: dripRate, Delay: s.Line.Delay, Closed: s.Line.Closed})
 		default:
 			s.Machine.SetLine(s.Line)
 		}
