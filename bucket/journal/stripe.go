@@ -31,6 +31,8 @@ type stripe struct {
 	data     [][]byte // by index
 	senders  []Row    // of the rows in data that were not rebuilt
 	buffers  [][]byte // that nothing else uses
+
+	first, spare []Row // that were not asked yet, under choosing
 }
 
 // stripesOf returns one stripe if the extents fill at least nine tenths of it, and otherwise one for each extent.
@@ -73,21 +75,25 @@ func (s *stripe) fetch(ctx context.Context, code erasure.Code, rows []Row) error
 	choosing.Lock()
 	rows, s.data = s.order(code, rows), make([][]byte, code.N)
 	late := make(chan time.Time, len(rows))
-	g := fan.Gathering[Row, []byte]{Sources: rows, First: code.K, Needed: code.K, Late: late}
+	g := fan.Gathering[Row, sent]{Sources: rows, First: code.K, Needed: code.K, Late: late}
 	if !s.whole && len(rows) > 0 && rows[0].Index == s.extents[0].row {
 		if g.First = 1; rows[0].Verified { // it is rebuilt by its own Read
 			g.Sources = rows[:1]
 		}
 	}
-	for _, r := range rows[:min(g.First, len(rows))] {
+	s.first, s.spare = rows[:min(g.First, len(rows))], rows[min(g.First, len(rows)):]
+	for _, r := range s.first {
 		r.Health.load(s.to - s.from)
-		defer r.Health.load(s.from - s.to)
 	}
 	choosing.Unlock()
-	g.Fetch = func(ctx context.Context, r Row) ([]byte, error) {
-		return r.hedged(ctx, s.from, s.to-s.from, func() { late <- time.Now() })
+	g.Fetch = func(ctx context.Context, _ Row) (sent, error) {
+		r, done := s.nextRow(code)
+		defer done()
+		p, err := r.hedged(ctx, s.from, s.to-s.from, func() { late <- time.Now() })
+		return sent{r, p}, err
 	}
-	g.Take = func(r Row, p []byte) bool {
+	g.Take = func(_ Row, got sent) bool {
+		r, p := got.by, got.data
 		if r.Verified || r.Unproven != nil {
 			s.buffers = append(s.buffers, p)
 		}
@@ -102,6 +108,27 @@ func (s *stripe) fetch(ctx context.Context, code erasure.Code, rows []Row) error
 		return errors.Join(ErrUnreadable, errors.Join(failures...))
 	}
 	return s.complete(code)
+}
+
+// sent is a holder's answer.
+type sent struct {
+	by   Row
+	data []byte
+}
+
+// nextRow returns the row to ask now, whose load counts until done is called. A further row is chosen only when it is
+// needed: by then a fast holder has sent what it owed, and a slow one has not.
+func (s *stripe) nextRow(code erasure.Code) (r Row, done func()) {
+	choosing.Lock()
+	defer choosing.Unlock()
+	if len(s.first) > 0 {
+		r, s.first = s.first[0], s.first[1:]
+	} else {
+		rows := s.order(code, s.spare)
+		r, s.spare = rows[0], rows[1:]
+		r.Health.load(s.to - s.from)
+	}
+	return r, func() { r.Health.load(s.from - s.to) }
 }
 
 // complete rebuilds the wanted rows that no holder has sent.

@@ -105,6 +105,9 @@ type Late struct {
 	// Slow is called again and again while the holder sends, but would need longer than the limit for the rest.
 	// It must not wait. If it is nil, Replace is called instead, and must leave the request running.
 	Slow func()
+	// Outpaced reports whether other holders would be clearly sooner. The answer is then slow, however busy the line is.
+	// It may be nil.
+	Outpaced func() bool
 }
 
 // Watch watches a download. What other answers take meanwhile counts: so one holder that is slow from the
@@ -147,9 +150,14 @@ func (w *watch) due() bool {
 	if !w.share.waits() {
 		verdict = r.against(limit)
 	}
+	outpaced := verdict != Hangs && w.late.Outpaced != nil && w.late.Outpaced()
+	if outpaced {
+		verdict = Behind
+	}
+	isDue := func() bool { return outpaced || a.affords(w.late.Cost, r) }
 	if verdict == Behind && w.late.Slow != nil {
 		w.late.Slow()
-	} else if verdict != Keeps && a.affords(w.late.Cost, r) {
+	} else if verdict != Keeps && isDue() {
 		w.stopped = true
 		return true
 	}

@@ -9,6 +9,7 @@
 //   - request: a time limit that waits for a busy connection.
 //   - trips, limit: time limits that grow with the round trips of a slow line.
 //   - speeds: which node would send some bytes soonest.
+//   - rates: which holders outpace a read.
 //   - trial: whether a further source would finish sooner.
 //   - gather: any k of n rows, for repair.
 //   - answers, arrivals: when a read is late.

@@ -38,6 +38,7 @@ type Meter struct {
 
 	mu          sync.Mutex
 	begun, last time.Time // last is when bytes have moved; begun if none have
+	opened      time.Time // when it has got its stream; zero before
 	bytes       int64
 	older, old  sample // the rate goes by the older one
 	conn        Connection
@@ -132,7 +133,7 @@ func (m *Meter) Open(stream io.Writer) {
 	near := known && conn.IsNear()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.conn, m.far, m.bytes = conn, !near, 0
+	m.conn, m.far, m.bytes, m.opened = conn, !near, 0, time.Now()
 	m.older, m.old = sample{at: m.begun}, sample{at: m.begun}
 	m.written = m.connWritten()
 	if known {
@@ -257,6 +258,7 @@ type reading struct {
 	rate               float64       // bytes a second
 	moved              int64         // by its connection since its stream was opened
 	written            int64         // to its connection while it was idle
+	opened             time.Time
 	far, paused        bool
 	justAdmitted       bool
 }
@@ -268,7 +270,7 @@ func (m *Meter) read() reading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := time.Now()
-	r := reading{size: m.size, bytes: m.bytes, age: now.Sub(m.begun), idle: now.Sub(m.last), far: m.far, paused: m.paused}
+	r := reading{size: m.size, bytes: m.bytes, age: now.Sub(m.begun), idle: now.Sub(m.last), far: m.far, paused: m.paused, opened: m.opened}
 	r.rate = float64(m.bytes-m.older.bytes) / max(now.Sub(m.older.at), time.Microsecond).Seconds()
 	r.sending, r.receiving = r.idle, r.idle
 	if m.conn != nil {

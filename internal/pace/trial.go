@@ -67,6 +67,13 @@ type Download struct {
 	Err   func() error    // how it has ended
 }
 
+// Race is a trial of a source that is known to be faster, or likely to be. Any number may run at once.
+// It reports whether the challenger has won, and the caller ends the loser.
+func Race(challenger, slow Download) (won bool) {
+	won, _ = outruns(challenger, slow)
+	return won
+}
+
 // outruns waits for the end of a trial. It reports whether the challenger is to go on instead of the slow download,
 // and otherwise whether that has withstood a working source.
 func outruns(challenger, slow Download) (wins, withstood bool) {

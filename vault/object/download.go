@@ -12,6 +12,7 @@ type download struct {
 	dst       []byte
 	flow      *flow // unless nil, it waits for its turn there
 
+	outrun   []int // rows that have lost a race against it
 	progress pace.Download
 	cancel   context.CancelCauseFunc
 	slow     chan struct{} // delivers a value while a trial is due
@@ -55,7 +56,8 @@ func (g *gathering) attempt(ctx context.Context, q *download) (err error) {
 				q.cancel(errLate)
 			}
 		}
-		defer g.pace.Watch(q.progress.Meter, pace.Late{Cost: 1, Replace: replace, Slow: q.noteSlow})()
+		late := pace.Late{Cost: 1, Replace: replace, Slow: q.noteSlow, Outpaced: g.r.isOutpaced(g.t, q.row, q.progress.Meter)}
+		defer g.pace.Watch(q.progress.Meter, late)()
 		defer g.r.whenHung(g.t, q.row, g.size, replace)()
 	}
 	return g.fetch(ctx, q.slot, q.row, q.dst)

@@ -154,11 +154,12 @@ func (g *gathering) try(ctx context.Context, slot, row int, dst []byte) bool {
 	}
 }
 
-// challenge gives a spare row a trial against a slow download, if one may begin. It returns the download that goes on.
+// challenge gives a spare row a trial against a slow download, if one may begin. One that outpaces the download need not
+// wait for the reader's other trials. It returns the download that goes on.
 func (g *gathering) challenge(ctx context.Context, slow *download, slot []byte) *download {
 	var challenger *download
-	won := g.pace.Try(slow.progress, func() (pace.Download, bool) {
-		row, ok := g.beginTrial()
+	begin := func(suits func(row int) bool) (pace.Download, bool) {
+		row, ok := g.beginTrial(suits)
 		if !ok {
 			return pace.Download{}, false
 		}
@@ -168,7 +169,13 @@ func (g *gathering) challenge(ctx context.Context, slow *download, slot []byte) 
 		}
 		challenger = g.ask(ctx, &download{slot: slow.slot, row: row, dst: dst})
 		return challenger.progress, true
-	})
+	}
+	faster, won := g.r.outpacing(g.t, slow.row, slow.progress.Meter), false
+	if len(faster) == 0 {
+		won = g.pace.Try(slow.progress, func() (pace.Download, bool) { return begin(func(int) bool { return true }) })
+	} else if rival, ok := begin(func(row int) bool { return slices.Contains(faster, row) && !slices.Contains(slow.outrun, row) }); ok {
+		won, slow.outrun = pace.Race(rival, slow.progress), append(slow.outrun, challenger.row)
+	}
 	if challenger == nil {
 		return slow
 	}
@@ -183,14 +190,15 @@ func (g *gathering) challenge(ctx context.Context, slow *download, slot []byte) 
 	return slow
 }
 
-// beginTrial takes a spare row. If there is one, the caller calls endTrial.
-func (g *gathering) beginTrial() (row int, ok bool) {
+// beginTrial takes the first spare row that suits. If there is one, the caller calls endTrial.
+func (g *gathering) beginTrial(suits func(row int) bool) (row int, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.spare) == 0 || g.trial != nil {
+	at := slices.IndexFunc(g.spare, suits)
+	if at < 0 || g.trial != nil {
 		return 0, false
 	}
-	row, g.spare, g.trial = g.spare[0], g.spare[1:], make(chan struct{})
+	row, g.spare, g.trial = g.spare[at], slices.Concat(g.spare[:at], g.spare[at+1:]), make(chan struct{})
 	return row, true
 }
 

@@ -37,6 +37,14 @@ func (h *health) suspect(node ident.PublicKey) bool {
 	return true
 }
 
+// hasPenalty is suspect, and does not count as a time.
+func (h *health) hasPenalty(node ident.PublicKey) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	p := h.nodes[node]
+	return p != nil && p.left > 0
+}
+
 func (h *health) failed(node ident.PublicKey) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -93,7 +93,7 @@ func (r *Reader) hedgedPiece(ctx context.Context, t *target, p piece) error {
 	go func() { answer <- r.fetchPiece(direct, t, p) }()
 	late := make(chan struct{})
 	giveUp := sync.OnceFunc(func() { close(late) })
-	defer r.rangePace.Watch(meter, pace.Late{Cost: int64(t.k()), Replace: giveUp})()
+	defer r.rangePace.Watch(meter, pace.Late{Cost: int64(t.k()), Replace: giveUp, Outpaced: r.isOutpaced(t, p.row, meter)})()
 	defer r.whenHung(t, p.row, int64(len(p.dst)), giveUp)()
 	select {
 	case err := <-answer:
@@ -157,6 +157,7 @@ func (r *Reader) fetchPiece(ctx context.Context, t *target, p piece) error {
 }
 
 func (r *Reader) fetchColumns(ctx context.Context, t *target, row int, off int64, dst []byte) error {
+	defer r.rates.Follow(t.node(row), pace.Of(ctx))()
 	begun := time.Now()
 	n := int64(len(dst))
 	p, err := r.cfg.Holder(t.node(row)).Range(ctx, t.ref(row), t.cid(row), t.row, off, n, dst[:0])

@@ -115,6 +115,7 @@ type Reader struct {
 	health    *health
 	rowPace   *pace.Answers
 	rangePace *pace.Answers
+	rates     pace.Rates
 	cache     *cache
 	short     *cache // of segments up to shortLimit
 	chunks    *pool

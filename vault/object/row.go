@@ -63,7 +63,7 @@ func (r *Reader) ReadUnproven(ctx context.Context, segment ident.CID, row int, o
 		late()
 	})
 	ctx, meter := pace.StartDownload(ctx, int64(len(dst)))
-	defer r.rangePace.Watch(meter, pace.Late{Cost: int64(t.k()), Replace: isLate})()
+	defer r.rangePace.Watch(meter, pace.Late{Cost: int64(t.k()), Replace: isLate, Outpaced: r.isOutpaced(t, row, meter)})()
 	defer r.whenHung(t, row, int64(len(dst)), isLate)()
 	return r.fetchPiece(ctx, t, piece{row, off, dst[:len(dst):len(dst)]})
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/fan"
+	"holdfast/internal/ident"
 	"holdfast/seal"
 )
 
@@ -96,7 +98,7 @@ func TestAReadThatThisMachineCanServeWaitsForNoLine(t *testing.T) {
 	})
 }
 
-// The fast holders alone need three seconds. A slow one costs only the stripe that shows its speed.
+// The fast holders alone need three seconds. A slow one costs at most the stripe that shows its speed.
 func TestStripesComeFromTheFastHolders(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		const size = 16_000_000
@@ -120,6 +122,46 @@ func TestReadReplacesSeededLiars(t *testing.T) {
 			}
 			if took := s.restore(t, []int{4_000_000, 6_000_000}[seed%2]); took > 15*time.Second || len(b.faults) > 0 {
 				t.Errorf("seed %d: the read took %v, with the faults %v", seed, took, b.faults)
+			}
+		})
+	}
+}
+
+// The slow holder has the first data row. Its link trickles all the time, so the line never looks idle.
+func TestEveryKindOfReadLeavesASlowHolder(t *testing.T) {
+	for _, size := range []int{1_800_000, 6_000_000} {
+		for kind, read := range map[string]func(*testing.T, *Reader, ident.CID) error{
+			"whole": func(t *testing.T, r *Reader, segment ident.CID) error {
+				_, err := r.Whole(t.Context(), segment)
+				return err
+			},
+			"ranges": func(t *testing.T, r *Reader, segment ident.CID) error {
+				return errors.Join(fan.Map([]int{0, 1}, fan.All, func(row int) error {
+					return r.ReadRow(t.Context(), segment, row, 0, make([]byte, size/2))
+				})...)
+			},
+		} {
+			bubble(t, func(t *testing.T) {
+				s := newBed(t, erasure.Code{K: 2, N: 5}, 0).shop(false, fastLink, mbit/2, 50*mbit, 50*mbit, 50*mbit, 50*mbit)
+				w := s.b.writer()
+				s.b.store(w, noise(size, 1))
+				segment := s.b.finish(w).Segments[0].CID
+				r, begun := s.b.reader(func(c *ReaderConfig) { c.Hedge, c.Line, c.Holder, c.Random = 0, s, s.holders(), neverExercise }), time.Now()
+				if err := read(t, r, segment); err != nil || time.Since(begun) > 2*time.Second {
+					t.Errorf("%s of %d bytes: %v after %v", kind, size, err, time.Since(begun))
+				}
+			})
+		}
+	}
+}
+
+func TestNoHolderIsOutpacedWhereTheOwnLineIsTheLimit(t *testing.T) {
+	for _, size := range []int{1_800_000, 12_000_000} {
+		bubble(t, func(t *testing.T) {
+			s := newBed(t, erasure.Code{K: 2, N: 5}, 0).shop(false, 2*mbit, 20*mbit, 20*mbit, fastLink, fastLink, fastLink)
+			s.restore(t, size)
+			if s.ended() > 0 {
+				t.Errorf("%d bytes: %d downloads were ended, and %d bytes came", size, s.ended(), s.Received())
 			}
 		})
 	}

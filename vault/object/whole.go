@@ -118,6 +118,7 @@ func (r *Reader) candidates(t *target) (first, spare, good []int) {
 
 // fetchRow fetches one verified row into dst.
 func (r *Reader) fetchRow(ctx context.Context, t *target, row int, dst []byte) error {
+	defer r.rates.Follow(t.node(row), pace.Of(ctx))()
 	begun := time.Now()
 	p, err := r.cfg.Holder(t.node(row)).Get(ctx, t.ref(row), t.cid(row), t.row, dst[:0])
 	if err != nil {
