@@ -15,6 +15,9 @@ const (
 	ServeWithout remedy.Kind = "serve_without"
 )
 
+// HintNewestKey is the step on a machine that has missed a change of the vault's key.
+const HintNewestKey = "check on a device that has the vault's newest key, or recover the vault here again: holdfast recover --name NAME --phrase-file FILE"
+
 func (f Facts) ofBuckets() []concern.Concern {
 	c, ok := OfBuckets(f.Status.Buckets)
 	if !ok {

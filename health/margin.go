@@ -43,7 +43,11 @@ func (f Facts) ofMargin() []concern.Concern {
 
 // NextForGuardian is the step of a person who cannot change the vault.
 func NextForGuardian(r margin.Report) string {
-	return "tell the vault's owner to run " + r.Mend.Command()
+	tell := "tell the vault's owner to run " + r.Mend.Command()
+	if r.LacksQuorum() {
+		return "have the nodes that are down started again; only if they are gone for good, " + tell
+	}
+	return tell
 }
 
 func (f Facts) nextForMargin() remedy.Plan {

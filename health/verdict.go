@@ -180,6 +180,9 @@ func (f Facts) unknown(next remedy.Plan) concern.Concern {
 
 // bucketsHidden is the lasting verdict of a device that may not read. It must not hide that backups have stopped.
 func (f Facts) bucketsHidden(c concern.Concern) concern.Concern {
+	if f.Status.AcceptsBackups() && f.Status.Buckets.LacksKey {
+		return warning(BucketsHidden, "", c.Subject, HintNewestKey)
+	}
 	if f.Status.AcceptsBackups() {
 		return warning(BucketsHidden, "", c.Subject, "").With(c.Plan()...)
 	}

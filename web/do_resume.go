@@ -77,7 +77,11 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 			r.Points = append(r.Points, say("resume_keeps", "name", d.Label))
 		}
 	}
+	if f.Unguarded {
+		r.Points = append(r.Points, say("resume_guards"))
+	}
 	if o.Values.Has("device") {
+		r.Points = append(r.Points, say("resume_new_key"))
 		r.Points = append(r.Points, voided(f)...)
 	}
 	return r, nil

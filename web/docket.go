@@ -37,6 +37,7 @@ type choice struct {
 	Act            overview.Act
 	Label, Confirm phrase
 	Effects        []phrase
+	NotLast        bool // the effects say that another approval must follow
 }
 
 type endedRow struct {
@@ -94,15 +95,15 @@ func cardOf(vault string, m overview.Matter, current bool) card {
 		if until := m.Facts.UndoUntil; !until.IsZero() {
 			c.Next = []phrase{say("follows_undo_until", "time", until)}
 		}
-		c.Choices = []choice{{overview.Undo, say("undo"), say("undo_confirm"), []phrase{say("undo_effect")}}}
+		c.Choices = []choice{{overview.Undo, say("undo"), say("undo_confirm"), []phrase{say("undo_effect")}, false}}
 		return c
 	}
-	veto := choice{overview.Veto, say("veto"), say("veto_confirm"), []phrase{say("veto_effect")}}
+	veto := choice{overview.Veto, say("veto"), say("veto_confirm"), []phrase{say("veto_effect")}, false}
 	if m.Overridable {
 		veto.Effects = []phrase{say("veto_overridable")}
 	}
 	if c.Choices = []choice{veto}; current && !m.Approved {
-		c.Choices = append(c.Choices, choice{overview.Approve, say("approve"), say("approve_confirm"), afterApproval(m)})
+		c.Choices = append(c.Choices, choice{overview.Approve, say("approve"), say("approve_confirm"), afterApproval(m), m.Next.Missing > 1})
 	}
 	return c
 }
@@ -162,8 +163,18 @@ func (s *Server) decide(w http.ResponseWriter, r *http.Request, g guarded) {
 		s.act(w, r, taskKey{kind: kind("act", g.Vault)}, phrase{}, func(context.Context, *task) (concern, error) { return refusal(say("act_outdated")) })
 		return
 	}
+	expectsAnother := r.PostFormValue("not_last") != ""
 	s.act(w, r, taskKey{kind("act", g.Vault), string(act) + id}, say("act_working"), func(ctx context.Context, t *task) (concern, error) {
 		defer g.docket.expire()
+		if expectsAnother {
+			now, err := g.Look(ctx)
+			if err != nil {
+				return concern{}, err
+			}
+			if slices.ContainsFunc(now.Open, func(m overview.Matter) bool { return m.ID == id && m.Next.Missing <= 1 }) {
+				return refusal(say("approve_became_last"))
+			}
+		}
 		done, err := g.Do(ctx, act, id)
 		for _, text := range done.Warnings {
 			t.log(text)

@@ -4,6 +4,7 @@ package web
 
 import (
 	"context"
+	"fmt"
 	"html"
 	"net/url"
 	"regexp"
@@ -16,6 +17,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/mailrpc"
+	"holdfast/placement/margin"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
 	"holdfast/vault/holders"
@@ -203,5 +205,45 @@ func TestAGuardianSeesForeignTextAsText(t *testing.T) {
 		if body := m.until("guard/Shop/"+path, "&lt;i&gt;"); strings.Contains(body, "<i>") || strings.ContainsAny(body, "\u202e\x1b") {
 			t.Errorf("%q lets foreign text act:\n%s", path, body)
 		}
+	}
+}
+
+func TestNoLastApprovalIsGivenUnawares(t *testing.T) {
+	early := deleteAll()
+	early.Next.Missing = 2
+	f := quiet(early)
+	m := guarding(t, f).serve()
+	m.until("guard/Shop/", `name="not_last"`)
+	f.mu.Lock()
+	f.d.Open = []overview.Matter{deleteAll()}
+	f.mu.Unlock()
+	m.ask("POST", m.url+"guard/Shop/", url.Values{"act": {"approve"}, "request": {early.ID}, "not_last": {"yes"}})
+	m.until("guard/Shop/", "another guardian has approved meanwhile")
+	m.until("guard/Shop/", "Yours is the last approval")
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(f.acts) > 0 {
+		t.Errorf("signed: %q", f.acts)
+	}
+}
+
+func TestCommitsAreCountedApart(t *testing.T) {
+	commits := deleteAll()
+	commits.Facts = visit.Facts{
+		Group:   visit.Group{Outcome: visit.SomeRemain, Total: 1, Remaining: inMarch(9)},
+		Buckets: visit.Group{Total: 5, Going: inMarch(4, 3), Remaining: inMarch(7, 6, 5)},
+	}
+	got := meaningOf("Shop", commits)
+	if !strings.Contains(fmt.Sprint(got.Text), fmt.Sprint(say("of_commits", "going", 2, "n", 5))) {
+		t.Errorf("the headline: %v", got.Text)
+	}
+	if fmt.Sprint(got.Remain) != fmt.Sprint(say("would_remain", "n", 3)) {
+		t.Errorf("what remains: %v", got.Remain)
+	}
+}
+
+func TestAGuardianIsToldOfAMoveOnlyForLostNodes(t *testing.T) {
+	if row := guardiansMarginRow(margin.Report{Level: margin.Critical, Mend: margin.Move}); row.Next.Key != "margin_bring_back" {
+		t.Errorf("next: %v", row.Next)
 	}
 }

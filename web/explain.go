@@ -43,6 +43,7 @@ func explain(err error) phrase {
 		{say("error_carried_out"), []error{requests.ErrCarriedOut}},
 		{say("error_no_say"), []error{requests.ErrNoSay}},
 		{say("error_request_ended"), []error{requests.ErrNoRequest, requests.ErrNothingReleased, ledger.ErrSettled}},
+		{say("next_locked_out"), []error{ledger.ErrRevoked}},
 		{say("error_unnoted"), []error{invite.ErrUnnoted}},
 	} {
 		if slices.ContainsFunc(known.causes, func(cause error) bool { return errors.Is(err, cause) }) {

@@ -34,6 +34,9 @@ func guardiansMarginRow(r margin.Report) concern {
 		return concern{Tone: still, Text: marginText(r)}
 	}
 	row := concern{Tone: watch, Text: say("margin_low", "numbers", marginText(r)), Next: say("margin_tell_owner", "command", wholeText(r.Mend.Command()))}
+	if r.LacksQuorum() {
+		row.Next = say("margin_bring_back", "command", wholeText(r.Mend.Command()))
+	}
 	if r.Level == margin.Critical {
 		row.Tone = bad
 	}

@@ -49,7 +49,12 @@ func meaningOf(vault string, m overview.Matter) meaning {
 		return out
 	}
 	f := m.Facts
-	values := []any{"vault", vault, "going", f.Going.Count, "n", f.Total, "when", datesOf(f.Going)}
+	lead := leadOf(f)
+	what := say("of_backups", "going", lead.Going.Count, "n", lead.Total)
+	if f.OnlyBuckets() {
+		what = say("of_commits", "going", lead.Going.Count, "n", lead.Total)
+	}
+	values := []any{"vault", vault, "what", what, "when", datesOf(lead.Going)}
 	switch {
 	case m.State.Open():
 		out.Text = say("wants_to_delete", values...)
@@ -63,6 +68,14 @@ func meaningOf(vault string, m overview.Matter) meaning {
 	out.addMachines(f)
 	out.addNotes(f)
 	return out
+}
+
+// leadOf returns what the headline and the lists are about: the backups, unless only commits of the buckets go.
+func leadOf(f visit.Facts) visit.Group {
+	if f.OnlyBuckets() {
+		return f.Buckets
+	}
+	return f.Group
 }
 
 // datesOf continues a sentence about some backups.
@@ -102,8 +115,9 @@ func (out *meaning) addOutcome(f visit.Facts, open bool) {
 		out.Alarms = append(out.Alarms, noneOf(f.Outcome, open, phrase{}))
 		return
 	}
-	if out.Remain = say("remain", "n", f.Remaining.Count); open {
-		out.Remain = say("would_remain", "n", f.Remaining.Count)
+	remaining := leadOf(f).Remaining.Count
+	if out.Remain = say("remain", "n", remaining); open {
+		out.Remain = say("would_remain", "n", remaining)
 	}
 	for i, m := range f.Machines {
 		if m.Going.Count > 0 && m.Outcome != visit.SomeRemain {
@@ -112,7 +126,11 @@ func (out *meaning) addOutcome(f visit.Facts, open bool) {
 		}
 		for j, source := range m.Sources {
 			if source.Going.Count > 0 && source.Outcome != visit.SomeRemain {
-				out.Alarms = append(out.Alarms, noneOf(source.Outcome, open, say("of_source", "number", j+1, "machine", machineName(f, i))))
+				of := say("of_source", "number", j+1, "machine", machineName(f, i))
+				if source.IsBuckets() {
+					of = say("of_buckets", "machine", machineName(f, i))
+				}
+				out.Alarms = append(out.Alarms, noneOf(source.Outcome, open, of))
 			}
 		}
 	}
@@ -154,8 +172,8 @@ func (out *meaning) addLists(f visit.Facts, open bool) {
 			out.Lists = append(out.Lists, l)
 		}
 	}
-	add(going, f.Going)
-	add(staying, f.Remaining)
+	add(going, leadOf(f).Going)
+	add(staying, leadOf(f).Remaining)
 }
 
 func dateOf(d visit.Date) phrase {
@@ -178,7 +196,7 @@ func sizeOf(s visit.Snapshot) phrase {
 // addMachines counts by machine, unless those are the vault's counts.
 func (out *meaning) addMachines(f visit.Facts) {
 	for i, m := range f.Machines {
-		if len(f.Machines) > 1 {
+		if len(f.Machines) > 1 && m.Total > 0 {
 			out.Machines = append(out.Machines, say("machine_counts", "machine", machineName(f, i), "going", m.Going.Count, "all", m.Total, "staying", m.Remaining.Count))
 		}
 	}
@@ -190,10 +208,10 @@ func (out *meaning) addNotes(f visit.Facts) {
 		text    phrase
 	}{
 		{f.Unseen > 0, say("note_unseen", "n", f.Unseen)}, {f.TagsGoing > 0, say("note_tags", "n", f.TagsGoing)},
-		{f.Commits > 0, say("note_commits", "n", f.Commits)},
+		{f.Buckets.Going.Count > 0, say("note_commits", "going", f.Buckets.Going.Count, "n", f.Buckets.Total)},
 		{f.Unverified > 0, say("note_unverified", "n", f.Unverified)}, {f.Partial > 0, say("note_partial", "n", f.Partial)},
 		{f.Requested > 0, say("note_requested", "n", f.Requested)}, {f.Doubt != nil, say("note_doubt")},
-		{f.Going.First.Claimed || f.Going.Last.Claimed, say("note_claimed")},
+		{leadOf(f).Going.First.Claimed || leadOf(f).Going.Last.Claimed, say("note_claimed")},
 	} {
 		if c.applies {
 			out.Notes = append(out.Notes, c.text)

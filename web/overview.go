@@ -148,6 +148,8 @@ func operatorViews(k knowledge, chosen []string) (all []operatorView) {
 		switch {
 		case o.Refuses:
 			view.Mark = mark{bad, say("operator_refuses")}
+		case len(o.Absent) > 0:
+			view.Mark = mark{bad, say("folders_silent", "names", o.Absent)}
 		case o.Silent:
 			view.Mark = mark{bad, say("operator_silent")}
 		case o.Doubted:

@@ -12,6 +12,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
 	"holdfast/placement/holdings"
+	"holdfast/vault/replica"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
 )
@@ -60,6 +61,7 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 	for want, got := range map[string]phrase{
 		"service cannot reach /a":       nextForUnchecked(with(situation.Folder{Path: "/a", Fault: situation.Hidden}), errDead),
 		"/a is full. Delete other":      nextForUnseen(with(situation.Folder{Path: "/a", Fault: situation.Failing, Why: syscall.ENOSPC.Error(), IsFull: true})),
+		"is locked out":                 nextForUnchecked(situation.Store{}, replica.ErrNoRight),
 		"network connection":            nextForUnchecked(situation.Store{}, errDead),
 		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
 		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),

@@ -32,6 +32,14 @@ func TestResumingOffersOrNamesEachOldPath(t *testing.T) {
 	}
 }
 
+func TestResumingSaysThatTheRulesChange(t *testing.T) {
+	f := healthy()
+	f.facts.Unguarded = true
+	m, page := newMachine(t, []string{"shop"}, f).standIn("").serve(), "vault/shop/do/resume?run=1"
+	m.until(page, `name="paths"`)
+	m.step(page, url.Values{"paths": {t.TempDir()}, "offer": {"1"}}, "the guardians approve every new operator")
+}
+
 func TestResumingGoesOnIfTheOldMachineIsRevokedAlready(t *testing.T) {
 	m := acting(t, "case \"$2\" in vault)\n"+prints(`{"message_type":"exit_error","error":{"code":"E_NO_RIGHT"}}`)+"exit 1;;\n*)\n"+
 		prints(`{"message_type":"setup","complete":true}`)+"esac")

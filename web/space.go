@@ -66,7 +66,7 @@ func (o *operatorView) drawAsDisk(f overview.Facts) {
 		return
 	}
 	for _, d := range f.Places.Disks {
-		if d.Name() != o.Name {
+		if overview.DiskKey(d) != o.Key {
 			continue
 		}
 		o.Holds = say("disk_needs_another")

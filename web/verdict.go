@@ -1,6 +1,7 @@
 package web
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
+	"holdfast/vault/replica"
 	"holdfast/vault/replica/denial"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
@@ -42,7 +44,8 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	switch {
 	case !k.Current:
 		view = unchecked(k)
-		if k.Err != nil && !k.Store.Alone {
+		isLockedOut := errors.Is(k.Err, replica.ErrNoRight)
+		if k.Err != nil && !k.Store.Alone && !isLockedOut {
 			view.Buttons = []link{s.button("mend")}
 		}
 		isOutdated := k.Err != nil && callsDataReadable(k.Verdict)
@@ -131,6 +134,9 @@ func unchecked(k knowledge) verdictView {
 
 func nextForUnchecked(store situation.Store, err error) phrase {
 	plan := remedy.Plan{{Kind: "unreachable"}}
+	if errors.Is(err, replica.ErrNoRight) {
+		return say("next_locked_out")
+	}
 	if store.Alone {
 		_, plan = store.Unreachable(err)
 	} else if denial.In(err) {

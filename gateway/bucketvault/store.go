@@ -8,6 +8,8 @@ import (
 
 	"holdfast/bucket/tablestore"
 	"holdfast/gateway/bucketloss"
+	"holdfast/vault/buckets/bucketview"
+	"holdfast/vault/catalog"
 )
 
 // mostReaders is how many reading gateways one profile can run at once. Each has its own copy of the table.
@@ -32,6 +34,9 @@ func OpenStore(ctx context.Context, c Config, t tablestore.Config) (*Store, erro
 	}
 	s, err := v.openTable(ctx, t)
 	if err != nil {
+		if bucketview.LacksKeyFor(v.session.Replica, err) {
+			err = catalog.ErrOlderKeys
+		}
 		_ = v.Close() // it has written caches only
 		return nil, fmt.Errorf("open the buckets of vault %s: %w", c.Name, err)
 	}

@@ -18,7 +18,19 @@ func Subject(k requests.Case) string {
 	case k.Request.Kind == ledger.RequestCharter:
 		return "new rules"
 	}
-	return prose.Plural(len(k.Request.Targets), "snapshot")
+	return targets(k)
+}
+
+// targets counts what a request deletes. All that is not known to be a commit of the buckets counts as a snapshot.
+func targets(k requests.Case) string {
+	snapshots := len(k.Request.Targets) - k.Commits
+	switch {
+	case k.Commits == 0:
+		return prose.Plural(snapshots, "snapshot")
+	case snapshots == 0:
+		return prose.Plural(k.Commits, "bucket commit")
+	}
+	return prose.Plural(snapshots, "snapshot") + " and " + prose.Plural(k.Commits, "bucket commit")
 }
 
 // Asker says who made a request: a device by its name, or else by its key.
@@ -71,7 +83,7 @@ func isOutdated(k requests.Case, ch ledger.Charter) bool {
 
 // wish says what a request asks for. It begins with a verb.
 func wish(k requests.Case, ch ledger.Charter) string {
-	what := "delete " + prose.Plural(len(k.Request.Targets), "snapshot")
+	what := "delete " + targets(k)
 	if k.Request.Kind == ledger.RequestCharter {
 		what = purpose(k, ch)
 		if all := Wanted(k, ch); len(all) > 0 {

@@ -34,6 +34,19 @@ type effect struct {
 	newest      time.Time // of those that remain
 	elsewhere   int       // named only by other requests
 	emptied     int       // sources that lose some, and keep none
+
+	commitsGoing, commitsLeft int // of the buckets; they are no backups
+}
+
+// bucketSource is the source of all commits of buckets.
+//
+// SPEC: A bucket commit is an entry of kind `snapshot` whose `source` is the ASCII text `holdfast bucket1`.
+const bucketSource = "holdfast bucket1"
+
+// leavesNone reports whether no backup would remain. Only in a request that takes no backup does a commit count as one.
+func (e effect) leavesNone() bool {
+	keepsBuckets := e.going == 0 && e.commitsLeft > 0
+	return e.known && e.remaining == 0 && !keepsBuckets
 }
 
 func effectOf(r ledger.Request, backups []member.Backup, named map[ident.CID]bool) effect {
@@ -44,7 +57,14 @@ func effectOf(r ledger.Request, backups []member.Backup, named map[ident.CID]boo
 	e, loses, keeps := effect{known: true}, map[source]bool{}, map[source]bool{}
 	for _, b := range backups {
 		_, goes := slices.BinarySearchFunc(r.Targets, b.Entry, ident.CID.Compare)
+		isCommit := string(b.Source[:]) == bucketSource
 		switch {
+		case isCommit && goes:
+			e.commitsGoing++
+		case isCommit:
+			if !b.Deleted && !named[b.Entry] {
+				e.commitsLeft++
+			}
 		case goes:
 			e.going, e.last, loses[source{b.Lane, b.Source}] = e.going+1, later(e.last, b.Time), true
 			if e.first.IsZero() || b.Time.Before(e.first) {

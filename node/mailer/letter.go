@@ -100,18 +100,22 @@ func (w words) digest(n notice, events []event) notify.Letter {
 }
 
 func (w words) headline(n notice, e event) string {
-	v, key := values{"vault": n.name(), "n": len(e.Case.Asked().Targets)}, "delete"
+	snapshots := len(e.Case.Asked().Targets) - e.commitsGoing
+	v, key := values{"vault": n.name(), "n": snapshots}, "delete"
 	if e.Case.Asked().Kind == ledger.RequestCharter {
 		return w.say("change", v)
 	}
 	if e.stage >= stageTrash {
 		key = "deleted"
 	}
-	v["text"] = w.say(key, v)
-	if e.known && e.remaining == 0 {
-		return w.say(key+"-all", v)
+	text := w.say(key, v)
+	if snapshots == 0 {
+		text = w.say(key+"-commits", values{"vault": n.name(), "n": e.commitsGoing})
 	}
-	return w.say(key, v)
+	if e.leavesNone() {
+		return w.say(key+"-all", values{"text": text})
+	}
+	return text
 }
 
 func (w words) details(n notice, e event) (lines []string) {
@@ -134,6 +138,8 @@ func (w words) details(n notice, e event) (lines []string) {
 	add(e.elsewhere > 0, "elsewhere", values{"n": e.elsewhere})
 	add(e.remaining > 0, "remaining", values{"n": e.remaining, "last": date(e.newest)})
 	add(e.remaining > 0 && e.emptied > 0, "emptied", values{"n": e.emptied})
+	add(e.commitsGoing > 0, "commits", values{"n": e.commitsGoing, "left": e.commitsLeft})
+	add(e.commitsGoing > 0 && e.commitsLeft == 0, "commits-all", nil)
 	return lines
 }
 

@@ -48,5 +48,9 @@ func (w words) marginLetter(n notice) notify.Letter {
 	v := values{"vault": n.name(), "command": r.Mend.Command()}
 	subject := w.say("margin-"+string(r.Level), v)
 	numbers := number("margin-backups", r.BackupsStopAfter) + "\n" + number("margin-data", r.DataGoneAfter)
-	return w.letter(subject, subject+"\n"+numbers, w.say("margin-advice", v), w.footer(n))
+	advice := w.say("margin-advice", v)
+	if r.LacksQuorum() {
+		advice = w.say("margin-bring-back", v)
+	}
+	return w.letter(subject, subject+"\n"+numbers, advice, w.footer(n))
 }

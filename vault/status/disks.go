@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
@@ -26,6 +27,9 @@ func (d Disk) Name() string {
 	}
 	return fmt.Sprintf("disk %d", d.Number)
 }
+
+// Label names the disk in a list, with all its folders.
+func (d Disk) Label() string { return cmp.Or(strings.Join(d.Folders, " + "), d.Name()) }
 
 // ownStore is where the seats of a vault's store are. It has no disks if the vault uses no store.
 type ownStore struct {

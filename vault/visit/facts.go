@@ -3,12 +3,14 @@ package visit
 import (
 	"cmp"
 	"context"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/releases"
 )
 
@@ -22,11 +24,12 @@ const Listed = 5
 // the request names counts as going, and none counts as a complete backup that remains unless that is proved.
 // What a snapshot contains is always unknown, so junk can pose as a backup.
 type Facts struct {
-	Group               // the whole vault; zero for a request for a charter
+	Group               // the backups of the whole vault; zero for a request for a charter
+	Buckets   Group     // the commits of its buckets, which are no backups
+	All       Group     // its backups and commits, and the records of tags that go
 	Machines  []Machine // that have snapshots, by name
 	Unseen    int       // of Going: no member has shown them, so their machines, dates and sizes are unknown
-	TagsGoing int       // of Going: records of tags, which hold no files
-	Commits   int       // of Going: commits of the buckets
+	TagsGoing int       // records of tags that go; they hold no files
 	Changes   []Change  // of a request for a charter that can still pass
 
 	// UndoUntil is how long a quorum says that it undoes a request that was carried out. Zero if it is unknown or over.
@@ -34,6 +37,9 @@ type Facts struct {
 	// Doubt says why there may be other requests or deletions; nil if enough members have answered.
 	Doubt error
 }
+
+// OnlyBuckets reports whether commits of the buckets go, and nothing that may be a backup.
+func (f Facts) OnlyBuckets() bool { return f.Going.Count == 0 && f.Buckets.Going.Count > 0 }
 
 // Outcome says whether a complete backup would remain.
 type Outcome string
@@ -59,7 +65,8 @@ type Group struct {
 
 // Machine is a device with snapshots.
 type Machine struct {
-	Group
+	Group         // its backups
+	All     Group // and its commits of the buckets
 	Key     ident.PublicKey
 	Name    string // as the owner has enrolled it; empty if unknown
 	Revoked bool
@@ -73,6 +80,9 @@ type Source struct {
 	Group
 	ID [16]byte
 }
+
+// IsBuckets reports whether the source is the commits of the buckets.
+func (s Source) IsBuckets() bool { return s.ID == history.BucketSource() }
 
 // Tally describes some snapshots.
 type Tally struct {
@@ -129,6 +139,21 @@ func (v *Visit) Facts(ctx context.Context, asked ...requests.Case) []Facts {
 		}
 	}
 	return out
+}
+
+// countCommits sets Commits in the requests that need a person. Without such a deletion it reads nothing.
+func (v *Visit) countCommits(ctx context.Context, cases []requests.Case) {
+	items := sync.OnceValue(func() map[ident.CID]*item { return v.readStock(ctx).items })
+	for i, k := range cases {
+		if !k.NeedsAttention() {
+			continue
+		}
+		for _, t := range k.Request.Targets {
+			if it := items()[t]; it != nil && it.IsBucketCommit() {
+				cases[i].Commits++
+			}
+		}
+	}
 }
 
 // FactsAt is Visit.Facts for one of the vault's devices.

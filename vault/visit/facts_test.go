@@ -120,7 +120,45 @@ func TestFactsOfBucketCommits(t *testing.T) {
 			entries = append(entries, commit(b, [16]byte{1}, false))
 		}
 		_, f := factsOf(t, readerOf(b, nil), b.Request(b.Lane.Key, []ident.CID{entries[c.target]}))
-		if f.Commits != c.commits || f.Machines[0].NewestCommit != c.newest || f.Outcome != c.outcome {
+		if f.Buckets.Going.Count != c.commits || f.Machines[0].NewestCommit != c.newest || f.Outcome != c.outcome {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+}
+
+func TestCommitsDoNotCountAsBackups(t *testing.T) {
+	b := requeststest.NewChamber(t, 4, 3)
+	b.Now = b.Now.Add(100 * requeststest.Day)
+	var backups, commits []ident.CID
+	for range 4 {
+		backups = append(backups, commit(b, [16]byte{1}, false))
+		commits = append(commits, commit(b, history.BucketSource(), false), commit(b, history.BucketSource(), false))
+	}
+	tags, unseen := commit(b, history.TagSource(), true), ident.SumDagCBOR([]byte("kept back"))
+	v := readerOf(b, nil)
+	l := look{stock: v.readStock(t.Context()), devices: &deviceBook{}, deleted: func(ident.CID) bool { return false }}
+	type counts struct{ going, total, remaining, commits int }
+	for name, c := range map[string]struct {
+		targets []ident.CID
+		want    counts
+	}{
+		"two backups":          {backups[:2], counts{2, 4, 2, 0}},
+		"all, among commits":   {slices.Concat(backups, commits[:3]), counts{4, 4, 0, 3}},
+		"only commits":         {commits[:3], counts{0, 4, 4, 3}},
+		"a backup and tags":    {[]ident.CID{backups[0], tags}, counts{1, 4, 3, 0}},
+		"a commit and no show": {[]ident.CID{commits[0], unseen}, counts{1, 5, 4, 1}},
+	} {
+		r := ledger.Request{Targets: c.targets}
+		f := l.facts(r, l.sort(r))
+		got := counts{f.Going.Count, f.Total, f.Remaining.Count, f.Buckets.Going.Count}
+		if got != c.want || f.OnlyBuckets() != (c.want.going == 0) {
+			t.Errorf("%s: %+v, not %+v", name, got, c.want)
+		}
+		cases := []requests.Case{{Request: r, State: ledger.StateRequested}}
+		if v.countCommits(t.Context(), cases); cases[0].Commits != c.want.commits {
+			t.Errorf("%s: the news count %d commits", name, cases[0].Commits)
+		}
+		if f.All.Going.Count != len(c.targets) || f.Machines[0].Remaining.Count != c.want.remaining {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
@@ -203,8 +241,8 @@ func TestFactsNeverUnderstate(t *testing.T) {
 				t.Errorf("round %d: %d complete snapshots stay: %+v", round, left, g)
 			}
 		}
-		if check(f.Group, func([16]byte) bool { return true }); f.Going.Count != len(targets) {
-			t.Errorf("round %d: %d of %d targets go", round, f.Going.Count, len(targets))
+		if check(f.Group, func([16]byte) bool { return true }); f.All.Going.Count != len(targets) {
+			t.Errorf("round %d: %d of %d targets go", round, f.All.Going.Count, len(targets))
 		}
 		placed := f.Unseen + f.TagsGoing
 		for _, m := range f.Machines {

@@ -133,41 +133,58 @@ func (s sorting) remaining() []*item {
 	return slices.DeleteFunc(slices.Clone(s.staying), func(it *item) bool { return it.partial })
 }
 
+// facts counts backups and commits apart. An entry's source is signed and certified, so no thief can pass a backup off
+// as a commit, and a target that no member shows counts as a backup.
 func (l look) facts(r ledger.Request, sources []sorting) Facts {
-	f, backups := Facts{Doubt: l.doubt}, Group{}
+	f := Facts{Doubt: l.doubt}
 	for _, s := range sources {
 		if n := len(f.Machines); n == 0 || f.Machines[n-1].Key != s.lane {
 			f.Machines = append(f.Machines, Machine{Key: s.lane, Name: l.devices.names[s.lane], Revoked: l.devices.revoked[s.lane]})
 		}
-		m, g := &f.Machines[len(f.Machines)-1], s.group()
-		m.Sources = append(m.Sources, Source{l.judged(g), s.source})
-		if s.source != history.BucketSource() {
-			backups = backups.plus(g)
+		m, source := &f.Machines[len(f.Machines)-1], Source{l.judged(s.group()), s.source}
+		m.Sources = append(m.Sources, source)
+		m.All, f.All = l.judged(m.All.plus(source.Group)), f.All.plus(source.Group)
+		if source.IsBuckets() {
+			f.Buckets, m.NewestCommit = f.Buckets.plus(source.Group), s.takesNewest()
 		} else {
-			f.Commits, m.NewestCommit = f.Commits+len(s.going), s.takesNewest()
+			m.Group, f.Group = m.plus(source.Group), f.plus(source.Group)
 		}
-		m.Group, f.Group = l.judged(m.plus(g)), f.plus(g)
+		m.Group = l.judged(m.Group)
 	}
 	slices.SortStableFunc(f.Machines, func(a, b Machine) int { return cmp.Compare(a.Name, b.Name) })
 	for _, t := range r.Targets {
 		if it := l.items[t]; it == nil {
-			f.Unseen, f.Going.Added = f.Unseen+1, Unknown
+			f.Unseen++
 		} else if it.IsTagRecord() {
 			f.TagsGoing++
 		}
 	}
-	f.Going.Count += f.Unseen + f.TagsGoing
-	f.Total += f.Unseen + f.TagsGoing
-	f.Group = l.judged(f.Group)
-	// A commit of the buckets is no substitute for a backup, nor for a newer commit.
-	switch alone := l.judged(backups).Outcome; {
-	case f.Outcome != SomeRemain || alone == SomeRemain:
-	case backups.Going.Count > 0:
-		f.Outcome = alone
-	case slices.ContainsFunc(f.Machines, func(m Machine) bool { return m.NewestCommit }):
-		f.Outcome = NoneKnown
+	if f.Unseen > 0 {
+		f.Going.Added, f.All.Going.Added = Unknown, Unknown
 	}
+	f.Group, f.All = l.judged(f.withGoing(f.Unseen)), l.judged(f.All.withGoing(f.Unseen+f.TagsGoing))
+	f.Buckets = l.judged(f.Buckets)
+	f.Outcome = f.outcome()
+	f.All.Outcome = f.Outcome
 	return f
+}
+
+// outcome judges the whole vault. A commit of the buckets is no substitute for a backup, nor for a newer commit.
+func (f Facts) outcome() Outcome {
+	switch {
+	case f.Outcome == SomeRemain || f.Going.Count > 0:
+		return f.Outcome
+	case f.All.Outcome == SomeRemain && slices.ContainsFunc(f.Machines, func(m Machine) bool { return m.NewestCommit }):
+		return NoneKnown
+	}
+	return f.All.Outcome
+}
+
+// withGoing adds targets of which nothing but their number is told.
+func (g Group) withGoing(n int) Group {
+	g.Going.Count += n
+	g.Total += n
+	return g
 }
 
 // takesNewest reports whether a complete entry goes, and no newer one stays.

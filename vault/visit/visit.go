@@ -131,6 +131,7 @@ func (v *Visit) News(ctx context.Context) ([]news.News, error) {
 	if n := len(owner); n > 0 && owner[n-1].Entry.Kind.Succeeds() && owner[n-1].Entry.Charter == v.council.InForce.CID() {
 		v.outdated = true
 	}
+	v.countCommits(ctx, cases)
 	c := news.Chronicle{
 		Charters: v.chain.Since(v.chain.ID()), Device: v.deviceBook(ctx).nameIn, Owner: owner, Cases: cases,
 		Released: v.releases.CertifiedAt, Unusual: v.unusual(ctx, cases), Now: v.council.Now(),

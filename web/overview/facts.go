@@ -52,6 +52,7 @@ type Facts struct {
 	Guardians []Guardian
 	Served    []string // the keys of all guardians that the vault has ever had
 	Threshold int
+	Unguarded bool // it has guardians, who do not approve new operators
 	Terms     ledger.Terms
 
 	// Concerns are all that need a person, in English. The fields below name those that they are about.
@@ -94,8 +95,9 @@ type Buckets struct {
 type Operator struct {
 	Key, Name       string
 	Shards, Missing int64
-	Silent, Doubted bool // one of its nodes is
-	Refuses         bool // a node counts as silent although it answers
+	Silent, Doubted bool     // one of its nodes is
+	Refuses         bool     // a node counts as silent although it answers
+	Absent          []string // the folders of a disk that do not work, if others on it do
 }
 
 // Source is something that is backed up again and again.

@@ -16,7 +16,6 @@ import (
 	"holdfast/vault/failure"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/status"
 )
 
@@ -67,7 +66,7 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 func (g *gathering) addData(found health.Facts) {
 	st := found.Status
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
-	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st)
+	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st, found.Store)
 	g.Places, g.Voters = st.Places, st.Voters
 	g.OnlyHere = st.OnlyHere
 	if found.ShowsMargin() {
@@ -132,21 +131,6 @@ func (g *gathering) warn(text string) {
 	}
 }
 
-func operatorsOf(st status.Status) (all []Operator) {
-	for _, h := range st.Holders {
-		key, name := partyOf(h, st.Places)
-		i := slices.IndexFunc(all, func(o Operator) bool { return o.Key == key })
-		if i < 0 {
-			i, all = len(all), append(all, Operator{Key: key, Name: name})
-		}
-		o := &all[i]
-		o.Shards, o.Missing = o.Shards+h.Shards, o.Missing+h.Missing
-		o.Silent, o.Doubted = o.Silent || h.Err != nil, o.Doubted || h.Doubted || h.Scant
-		o.Refuses = o.Refuses || denial.Reason(h.Err) != ""
-	}
-	return all
-}
-
 func (g *gathering) addSnapshots(ctx context.Context, sources []catalog.Source) error {
 	all, err := g.s.Catalog.Snapshots(ctx, catalog.Filter{})
 	if err != nil {
@@ -167,6 +151,7 @@ func (g *gathering) addSnapshots(ctx context.Context, sources []catalog.Source) 
 func (g *gathering) addPeople(st status.Status) {
 	ch := g.s.Replica.Charter()
 	g.Rights, g.Threshold, g.Terms = g.s.Replica.Rights(), int(ch.Threshold), ch.Terms()
+	g.Unguarded = len(ch.Guardians) > 0 && !ch.GuardedMembers
 	for _, d := range g.s.Replica.History.Devices() {
 		g.Devices = append(g.Devices, Device{
 			Name: d.Grant.Name, Key: d.Grant.Device.String(), Rights: d.Grant.Rights, Last: d.Last,

@@ -31,10 +31,13 @@ func (g *gathering) addRequests(ctx context.Context, found health.Facts) {
 	g.Requests = append(g.Requests, others...)
 }
 
-// shownState calls a change of the rules that has come into force carried out, like a deletion.
+// shownState calls a change of the rules that has come into force carried out, like a deletion. A veto outlasts a change.
 func shownState(k requests.Case) ledger.CaseState {
 	if k.Enacted {
 		return ledger.StateCertified
+	}
+	if k.State == ledger.StateVoid && k.EndedBy != "" {
+		return ledger.StateVetoed
 	}
 	return k.State
 }

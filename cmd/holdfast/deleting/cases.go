@@ -37,10 +37,13 @@ func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
 }
 
 // StateOf returns the state of a case and its reason, as they are printed. A terminal reads that a change was carried
-// out, where members, pipes and JSON call it void.
+// out, or a request vetoed, where members, pipes and JSON call it void.
 func StateOf(a *cli.App, k requests.Case) (state, why string) {
 	if k.Enacted {
 		return a.OutWords(string(k.State), "done"), a.OutWords(k.Why, "it was carried out")
+	}
+	if k.State == ledger.StateVoid && k.EndedBy != "" {
+		return a.OutWords(string(k.State), string(ledger.StateVetoed)), "vetoed by " + k.EndedBy
 	}
 	if k.State == ledger.StateCertified {
 		return a.OutTerms(string(k.State), "done"), k.Why

@@ -17,6 +17,7 @@ type factsObject struct {
 
 type deletionObject struct {
 	groupObject
+	Backups   groupObject     `json:"backups"`                  // the same without commits of the buckets and records of tags
 	Unseen    int             `json:"unseen"`                   // going snapshots that no member has shown
 	Commits   int             `json:"bucket_commits,omitempty"` // going snapshots that are commits of the buckets
 	Machines  []machineObject `json:"machines"`
@@ -88,12 +89,15 @@ func FactsObjectOf(k requests.Case, f visit.Facts) *factsObject {
 	if k.Request.Kind == ledger.RequestCharter {
 		return out
 	}
-	out.Deletes = &deletionObject{groupObject: groupObjectOf(f.Group), Unseen: f.Unseen, Commits: f.Commits, Machines: []machineObject{}, UndoUntil: cli.TimeIfSet(f.UndoUntil)}
+	out.Deletes = &deletionObject{
+		groupObject: groupObjectOf(f.All), Backups: groupObjectOf(f.Group), Unseen: f.Unseen, Commits: f.Buckets.Going.Count,
+		Machines: []machineObject{}, UndoUntil: cli.TimeIfSet(f.UndoUntil),
+	}
 	if f.Doubt != nil {
 		out.Deletes.Doubt = f.Doubt.Error()
 	}
 	for _, m := range f.Machines {
-		one := machineObject{Device: m.Key.String(), Name: m.Name, Revoked: m.Revoked, NewestCommit: m.NewestCommit, groupObject: groupObjectOf(m.Group)}
+		one := machineObject{Device: m.Key.String(), Name: m.Name, Revoked: m.Revoked, NewestCommit: m.NewestCommit, groupObject: groupObjectOf(m.All)}
 		for _, s := range m.Sources {
 			one.Sources = append(one.Sources, sourceObject{hex.EncodeToString(s.ID[:]), groupObjectOf(s.Group)})
 		}

@@ -50,7 +50,7 @@ func PrintFacts(a *cli.App, indent string, k requests.Case, ch ledger.Charter, f
 		s.changes(k, f.Changes)
 		return
 	}
-	s.line("%s %s to delete %d of %s%s.", who, wants, f.Going.Count, prose.Plural(f.Total, "snapshot"), span(f.Going))
+	s.line("%s %s to delete %s.", who, wants, deleted(f))
 	if !k.State.Open() && !s.done {
 		return
 	}
@@ -64,21 +64,47 @@ func PrintFacts(a *cli.App, indent string, k requests.Case, ch ledger.Charter, f
 	if s.done {
 		going, staying = "Deleted", "What stays"
 	}
-	s.list(going, f.Going, f)
+	s.list(going, "snapshot", f.Going, f)
 	if f.Unseen > 0 {
 		s.line("  No operator has shown %d of them; they may be any machine's newest.", f.Unseen)
 	}
-	if f.TagsGoing > 0 {
-		s.line("  %d of them only record tags.", f.TagsGoing)
+	s.list(going, "bucket commit", f.Buckets.Going, f)
+	if f.Buckets.Going.Count > 0 {
+		s.line("  The buckets then cannot be rewound to those times.")
 	}
-	if f.Commits > 0 {
-		s.line("  %d of them are commits of the buckets, which then cannot be rewound to those times.", f.Commits)
-	}
-	s.list(staying, f.Remaining, f)
+	s.list(staying, "snapshot", f.Remaining, f)
 	s.doubts(f)
+	if f.Buckets.Going.Count > 0 {
+		s.list(staying, "bucket commit", f.Buckets.Remaining, f)
+	}
 	for _, m := range f.Machines {
 		s.machine(m, f)
 	}
+}
+
+// deleted counts what goes of each kind.
+func deleted(f visit.Facts) string {
+	part := func(g visit.Group, noun string) string {
+		return fmt.Sprintf("%d of %s%s", g.Going.Count, prose.Plural(g.Total, noun), span(g.Going))
+	}
+	var parts []string
+	if !f.OnlyBuckets() {
+		parts = append(parts, part(f.Group, "snapshot"))
+	}
+	if f.Buckets.Going.Count > 0 {
+		parts = append(parts, part(f.Buckets, "bucket commit"))
+	}
+	if f.TagsGoing > 0 {
+		parts = append(parts, prose.Plural(f.TagsGoing, "record")+" of tags")
+	}
+	return strings.Join(parts, ", and ")
+}
+
+func sourceName(i int, source visit.Source) string {
+	if source.IsBuckets() {
+		return "the buckets"
+	}
+	return fmt.Sprint("source ", i+1)
 }
 
 // outcome says in strong words what would be lost entirely.
@@ -98,7 +124,7 @@ func (s sheet) outcome(f visit.Facts) {
 		}
 		for i, source := range m.Sources {
 			if source.Going.Count > 0 && source.Outcome != visit.SomeRemain {
-				s.line("%s of source %d of machine %s.", s.none(source.Outcome), i+1, machineName(m, f))
+				s.line("%s of %s of machine %s.", s.none(source.Outcome), sourceName(i, source), machineName(m, f))
 			}
 		}
 	}
@@ -108,11 +134,11 @@ func (s sheet) none(o visit.Outcome) string {
 	return prose.Mark(o == visit.NoneKnown, "POSSIBLY ") + "NONE " + strings.ToUpper(s.remain())
 }
 
-func (s sheet) list(title string, t visit.Tally, f visit.Facts) {
+func (s sheet) list(title, noun string, t visit.Tally, f visit.Facts) {
 	if len(t.Newest) == 0 {
 		return
 	}
-	s.line("%s: %s%s", title, prose.Plural(t.Count, "snapshot"), prose.Mark(t.Added != visit.Unknown, ", which added "+prose.FormatSize(max(t.Added, 0))+" to the vault"))
+	s.line("%s: %s%s", title, prose.Plural(t.Count, noun), prose.Mark(t.Added != visit.Unknown, ", which added "+prose.FormatSize(max(t.Added, 0))+" to the vault"))
 	for _, one := range t.Newest {
 		name := one.Machine.Short()
 		for _, m := range f.Machines {
@@ -152,12 +178,16 @@ func (s sheet) machine(m visit.Machine, f visit.Facts) {
 	if len(f.Machines) == 1 && len(m.Sources) == 1 {
 		return
 	}
+	if m.Total == 0 {
+		s.line("Machine %s, bucket commits: %s", machineName(m, f), s.counts(m.All))
+		return
+	}
 	s.line("Machine %s: %s", machineName(m, f), s.counts(m.Group))
 	shown := 0
 	for i, source := range m.Sources {
 		if len(m.Sources) > 1 && source.Going.Count > 0 && (shown < mostSources || source.Outcome != visit.SomeRemain) {
 			shown++
-			s.line("  source %d: %s", i+1, s.counts(source.Group))
+			s.line("  %s: %s", sourceName(i, source), s.counts(source.Group))
 		}
 	}
 }

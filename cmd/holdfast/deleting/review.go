@@ -38,6 +38,7 @@ func Review(ctx context.Context, a *cli.App, v *visit.Visit, name string, all bo
 	}
 	for _, k := range cases {
 		f, explained := facts[k.ID()]
+		k.Commits = f.Buckets.Going.Count
 		switch {
 		case !all && !k.State.Open() && k.State != ledger.StateCertified:
 		case a.JSON:
@@ -119,6 +120,7 @@ func (d OpenDocket) GiveOpinion(ctx context.Context, a *cli.App, k requests.Case
 	if stance == ledger.Veto {
 		show()
 	}
+	k.Commits = f.Buckets.Going.Count
 	printOpinion(a, k, d.Charter, opinionMessage{Request: k.ID(), Stance: stance, Members: kept, Facts: FactsObjectOf(k, f)})
 	if a.JSON {
 		return nil

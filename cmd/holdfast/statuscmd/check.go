@@ -152,6 +152,9 @@ func explainBuckets(err error) error {
 	if err = fmt.Errorf("the buckets could not be checked completely: %w", err); errors.Is(err, object.ErrUnreadable) {
 		return exit.WithHint(err, exit.Integrity, "holdfast trash list shows whether a deleted commit can be brought back")
 	}
+	if errors.Is(err, catalog.ErrOlderKeys) {
+		return exit.WithHint(err, exit.NoRight, health.HintNewestKey)
+	}
 	return exit.AwaitNodes(err, exit.OutOfReach, "try again when more nodes are up")
 }
 
@@ -187,6 +190,8 @@ func notSafe(f status.Findings) error {
 // incomplete returns an error if the vault may hold data that was not judged.
 func incomplete(f status.Findings) error {
 	switch {
+	case errors.Is(f.Doubt, bucketview.ErrLacksKey):
+		return exit.WithHint(f.Doubt, exit.NoRight, health.HintNewestKey)
 	case errors.Is(f.Doubt, bucketview.ErrBlind):
 		return exit.WithHint(f.Doubt, exit.NoRight, "run the same command on a device that may read")
 	case health.DoubtsBuckets(f):
@@ -205,7 +210,7 @@ func closedEnd(closed []catalog.Snapshot, revoked map[ident.PublicKey]bool) erro
 		switch {
 		case revoked[snap.Link.Entry.Lane]:
 		case errors.Is(snap.Closed, catalog.ErrOlderKeys):
-			end = cmp.Or(end, exit.WithHint(errClosed, exit.NoRight, "check on a device that has the vault's newest key, or recover the vault here again: holdfast recover --name NAME --phrase-file FILE"))
+			end = cmp.Or(end, exit.WithHint(errClosed, exit.NoRight, health.HintNewestKey))
 		default:
 			return exit.WithHint(errClosed, exit.Integrity, "check the device that made them; holdfast vault device revoke DEVICE --phrase-file KIT blocks it, and holdfast forget SNAP --apply removes them")
 		}

@@ -51,7 +51,7 @@ func placesSummary(p *status.Places) string {
 		return ""
 	}
 	others := prose.Mark(p.Machines > 1, prose.Plural(p.Machines-1, "other machine")+" and ")
-	return "on " + others + prose.Plural(len(p.Disks), "disk") + ": " + strings.Join(listOf(p.Disks, status.Disk.Name), ", ")
+	return "on " + others + prose.Plural(len(p.Disks), "disk") + ": " + strings.Join(listOf(p.Disks, status.Disk.Label), ", ")
 }
 
 // printSpread says how evenly the shards lie.

@@ -18,6 +18,8 @@ func bucketSummary(b *bucketview.State) string {
 	}
 	text := fmt.Sprintf("last commit %s ago by %s", prose.Age(b.Commit.Time, b.Asked), b.Writer)
 	switch {
+	case b.LacksKey:
+		return text + "; this device lacks the vault's new key"
 	case b.Blind:
 		return text + "; this device may not check later writes"
 	case b.Err != nil:

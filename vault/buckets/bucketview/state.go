@@ -28,9 +28,10 @@ type State struct {
 	Writer            string // the name of its device
 	Asked             time.Time
 
-	Blind   bool  // this device may not read, so it cannot ask for the open logs
-	Deleted bool  // every commit was deleted, and the vault has snapshots
-	Err     error // why the newest commit could not be read
+	Blind    bool  // this device cannot read them, so it cannot ask for the open logs
+	LacksKey bool  // it is Blind only because it has missed a change of the vault's key
+	Deleted  bool  // every commit was deleted, and the vault has snapshots
+	Err      error // why the newest commit could not be read
 }
 
 // Inspect asks the seats for the open logs, and reads no table. Sync has to be called before. It returns nil for a vault
@@ -54,6 +55,10 @@ func Inspect(ctx context.Context, rep *replica.Replica) *State {
 		report, err := tablestore.Inspect(ctx, l)
 		if errors.Is(err, tablestore.ErrNoTable) { // a gateway has only made its claim
 			return nil
+		}
+		if LacksKeyFor(rep, err) && !newest.Released {
+			s.Blind, s.LacksKey = true, true
+			break
 		}
 		if s.Err = err; err == nil {
 			s.Report = report
@@ -131,6 +136,7 @@ func (s *State) Alarm() Alarm {
 var (
 	ErrUnchecked = errors.New("the newest writes to the buckets could not be checked")
 	ErrBlind     = fmt.Errorf("%w, since this device may not read", ErrUnchecked)
+	ErrLacksKey  = fmt.Errorf("%w them without the vault's new key", ErrBlind)
 )
 
 // Doubt says why there may be acknowledged writes that neither the commits nor Open have. It wraps ErrUnchecked, and
@@ -139,6 +145,8 @@ func (s *State) Doubt() error {
 	switch {
 	case s == nil || s.Deleted:
 		return nil
+	case s.LacksKey:
+		return ErrLacksKey
 	case s.Blind:
 		return ErrBlind
 	case s.Err != nil || !s.Restartable:

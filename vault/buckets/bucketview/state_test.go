@@ -4,12 +4,17 @@ package bucketview
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"holdfast/bucket/journal"
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/ident"
+	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/replica"
 )
 
 func key(n byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{n}).Public() }
@@ -55,5 +60,16 @@ func TestAnOpenLogSurvivesOnlyOnTheRowsThatHaveIt(t *testing.T) {
 	}
 	if m := s.Without(map[ident.PublicKey]bool{key(0): true, key(1): true}); m.Lost != 1 || m.Withstands != -1 {
 		t.Errorf("without two holders: %+v", m)
+	}
+}
+
+func TestAMissedKeyIsNoDamage(t *testing.T) {
+	sealed := fmt.Errorf("%w: %w", tablestore.ErrUnusable, seal.ErrSealed)
+	rep := &replica.Replica{}
+	if err := classified(rep, sealed); !errors.Is(err, catalog.ErrOlderKeys) || errors.Is(err, object.ErrUnreadable) {
+		t.Errorf("without the key: %v", err)
+	}
+	if err := classified(rep, seal.ErrChunk); !errors.Is(err, object.ErrUnreadable) {
+		t.Errorf("a damaged chunk: %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/bucket"
@@ -64,7 +65,7 @@ func OpenWith(ctx context.Context, rep *replica.Replica, st poll.Standing, open 
 		if few := st.Enough(); few != nil && errors.Is(err, tablestore.ErrNoTable) {
 			err = few
 		}
-		return nil, fmt.Errorf("open the buckets: %w", classified(err))
+		return nil, fmt.Errorf("open the buckets: %w", classified(rep, err))
 	}
 	endsAtCommit := rep.Copy != nil // a copy has no open logs
 	if t.writer = rep.History.DeviceName(t.snap.Commit.Lane); !t.snap.Complete && !endsAtCommit {
@@ -107,12 +108,14 @@ func (t *Table) View(ctx context.Context, read func(table.View) error) error {
 
 // Read implements table.Reader.
 func (t *Table) Read(ctx context.Context, chunks []table.Chunk, f func(int, []byte) error) error {
-	return classified(t.snap.Read(ctx, chunks, f))
+	return classified(t.rep, t.snap.Read(ctx, chunks, f))
 }
 
-// classified says of a table's error whether data is lost, out of reach or damaged.
-func classified(err error) error {
+// classified says of a table's error whether data is lost, out of reach or damaged, or this machine lacks its key.
+func classified(rep *replica.Replica, err error) error {
 	switch {
+	case LacksKeyFor(rep, err):
+		return catalog.ErrOlderKeys
 	case errors.Is(err, object.ErrLost), errors.Is(err, object.ErrOutOfReach):
 		return err
 	case errors.Is(err, seal.ErrChunk), errors.Is(err, seal.ErrSealed), errors.Is(err, tablestore.ErrMalformed), errors.Is(err, tablestore.ErrUnusable):
@@ -121,6 +124,13 @@ func classified(err error) error {
 		return kinded{err, object.ErrOutOfReach}
 	}
 	return err
+}
+
+// LacksKeyFor reports whether nothing here decrypts something, on a machine that has missed a change of the vault's key.
+// Such a machine cannot tell whether it is damaged.
+func LacksKeyFor(rep *replica.Replica, err error) bool {
+	inForce := func(id seal.Identity) bool { return id.Recipient().String() == rep.Charter().Recipient }
+	return errors.Is(err, seal.ErrSealed) && !slices.ContainsFunc(rep.Profile.Identities, inForce)
 }
 
 // kinded is an error that also is of a kind, whose text it does not repeat.

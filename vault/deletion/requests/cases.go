@@ -30,6 +30,12 @@ type Case struct {
 	// every request under an earlier charter.
 	Enacted bool
 
+	// Commits is how many of its targets are proved to be commits of the buckets. Only a guardian's look at it sets that.
+	Commits int
+
+	// EndedBy names who vetoed a request that is void since, as after any change of the rules. It is empty for other requests.
+	EndedBy string
+
 	// Overridden says that an honest member has its only veto, which does not count: it waits longer.
 	Overridden bool
 

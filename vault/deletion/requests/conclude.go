@@ -32,6 +32,27 @@ func conclude(c poll.Council, k *Case) {
 	}
 	k.Overridden = len(k.Vetoes) > 0 && k.Vetoes[0].Kept > k.liars() && overridden(c, k)
 	concludeUnvetoed(c, k)
+	if k.State == ledger.StateVoid && !k.Enacted {
+		k.EndedBy = earlierVetoer(c, *k)
+	}
+}
+
+// earlierVetoer names who has ended a request by the rules under which it was made; empty if no such veto is shown.
+func earlierVetoer(c poll.Council, k Case) string {
+	if then, known := c.Chain.At(k.Request.Charter); known {
+		c.InForce = then
+	}
+	k.Vetoes = nil
+	k.Papers.Opinions = map[ledger.Stance]map[ident.PublicKey]ident.Signed{ledger.Approve: {}, ledger.Veto: {}}
+	for _, node := range slices.SortedFunc(maps.Keys(k.Papers.held), ident.PublicKey.Compare) {
+		addVoices(c, &k, nil, ledger.Approve, k.Papers.held[node].Approvals)
+		k.Vetoes = addVoices(c, &k, k.Vetoes, ledger.Veto, k.Papers.held[node].Vetoes)
+	}
+	dropDeviceVetoes(c, &k)
+	if len(k.Vetoes) == 0 || overridden(c, &k) {
+		return ""
+	}
+	return k.Vetoes[0].Name
 }
 
 // concludeUnvetoed is conclude for a case that no veto has ended.
@@ -43,7 +64,7 @@ func concludeUnvetoed(c poll.Council, k *Case) {
 			return
 		}
 	}
-	if isPastChange(c, k) {
+	if isOutdated(c, k) {
 		k.State, k.Why = ledger.StateVoid, "the vault's rules have changed since"
 		return
 	}
@@ -67,11 +88,14 @@ func concludeUnvetoed(c poll.Council, k *Case) {
 	}
 }
 
-// isPastChange reports whether a request is for the successor of a charter that has one. The chain proves that it is
-// void, also if most members have left it out of their lists.
-func isPastChange(c poll.Council, k *Case) bool {
+// isOutdated reports whether the chain proves a request void, also if most members are silent or have left it out of their
+// lists: its charter has a successor. A deletion may have been carried out before, so all that show it must call it void.
+func isOutdated(c poll.Council, k *Case) bool {
 	_, known := c.Chain.At(k.Request.Charter)
-	return k.Request.Kind == ledger.RequestCharter && known && k.Request.Charter != c.InForce.CID()
+	if !known || k.Request.Charter == c.InForce.CID() {
+		return false
+	}
+	return k.Request.Kind == ledger.RequestCharter || k.Says(ledger.StateVoid) == len(k.Views)
 }
 
 // isEnacted reports whether the chain has the successor that a request asks for.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/replica/poll"
@@ -26,6 +27,27 @@ func TestOneMemberReopensNoPastChange(t *testing.T) {
 		k := Case{Request: request, Members: 4, Quorum: 3, Views: []CaseView{{State: said}}}
 		if conclude(poll.Council{InForce: chain.Current(), Chain: chain, Now: ledgertest.Start}, &k); k.State != ledger.StateVoid {
 			t.Errorf("one member says %s, and the request is %s", said, k.State)
+		}
+	}
+}
+
+func TestAVetoOutlastsAChangeOfTheRules(t *testing.T) {
+	v := ledgertest.NewVault("changed", 4).Change("guarded", ledgertest.Guardians(3, 2))
+	request := v.DraftRequest(ledger.RequestRelease, v.Charter.CID())
+	signed := v.Request(v.Owner, request.Kind, request.Targets...)
+	chain, err := ledger.NewChain(v.Signed)
+	if err == nil {
+		chain, err = chain.Append(v.Succeed(v.OwnerLane(), v.Next(func(*ledger.Charter) {}), false))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := poll.Council{InForce: chain.Current(), Chain: chain, Now: ledgertest.Start}
+	for want, by := range map[string]ident.PrivateKey{v.Charter.Guardians[0].Name: ledgertest.GuardianKey(0), "": ledgertest.Key("stranger")} {
+		k := Case{Request: request, Members: 4, Quorum: 3, Views: []CaseView{{State: ledger.StateVoid}}} // the others are dead
+		k.Papers.held = map[ident.PublicKey]*ledger.Case{{1}: {Vetoes: []ident.Signed{v.Opinion(by, ledger.Veto, signed.CID())}}}
+		if conclude(c, &k); k.State != ledger.StateVoid || k.EndedBy != want {
+			t.Errorf("the request is %s, and ended by %q instead of %q", k.State, k.EndedBy, want)
 		}
 	}
 }
