@@ -35,7 +35,6 @@ func omissions() []omission {
 		{ExitCode, "a large disk can stay so for years, and one that fills has a kind of its own", []concern.Kind{DiskLow}},
 		{ExitCode, "that backup has ended with a code of its own", []concern.Kind{SourceEmpty}},
 		{ExitCode, "the request or deletion itself counts until it is over or acknowledged", []concern.Kind{DeadlineNear}},
-		{Page, "the operators' own marks show it", []concern.Kind{OperatorAway, OperatorTrouble}},
 		{Page, "the page of deletions shows it", []concern.Kind{ExpiryOpen, DeadlineNear}},
 		{Page, "the page of people shows it", []concern.Kind{KeysUnconfirmed, GuardiansUntold}},
 		{Page, "the page lists the events themselves", []concern.Kind{UnreadEvents}},

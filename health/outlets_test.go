@@ -48,8 +48,8 @@ const matrix = `
 	runs_out           -    x    x      -
 	operator_leaving   x    x    x      -
 	eviction           x    x    x      -
-	operator_away      -    -    x      day
-	operator_trouble   -    -    x      day
+	operator_away      -    x    x      day
+	operator_trouble   -    x    x      day
 	history_withheld   -    x    x      day
 	change_urgent      x    x    x      now
 	voted_twice        -    x    x      once

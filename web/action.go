@@ -32,6 +32,8 @@ type report struct {
 	Kit    bool // of a preview: Do needs the kit
 	Final  bool // of a preview: there is nothing to confirm
 	Body   any  // for the action's own template
+
+	Caveats *taskView // the step that has made it; set when it is shown
 }
 
 // copyLine is a text to copy, such as an invitation.
@@ -67,7 +69,7 @@ type actionView struct {
 	Report           *report // nil before the second
 	Kit, Done        bool
 	Token, Back      string
-	Outcome          *taskView
+	Outcome          *taskView // of a step that is running or has failed
 }
 
 func textOf(name, part string) phrase { return say("do_" + strings.ReplaceAll(name, "-", "_") + part) }
@@ -114,17 +116,14 @@ func addressOf(r *http.Request) string { return r.URL.EscapedPath() + "?" + r.UR
 
 // attemptAt returns the attempt that a page has begun, or else an empty one, and the last task of the action.
 func (s *Server) attemptAt(key taskKey, r *http.Request) (attempt, *taskView) {
+	last := s.task(key) // first, since a task notes its report before it ends
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	at, t := s.attempts[key], s.tasks[key]
+	at := s.attempts[key]
 	if at.address != addressOf(r) {
-		at = attempt{address: addressOf(r)}
+		return attempt{address: addressOf(r)}, last
 	}
-	if t == nil {
-		return at, nil
-	}
-	last := t.snapshot()
-	if !last.Running && at.unseen {
+	if last != nil && !last.Running {
 		at.unseen = false
 		s.attempts[key] = at
 	}
@@ -177,7 +176,21 @@ func (a action) show(w http.ResponseWriter, r *http.Request, o *order) {
 			view.Go = say("continue")
 		}
 	}
-	o.render(w, r, a.page(o, view))
+	o.render(w, r, a.page(o, view.judged()))
+}
+
+// judged puts the warnings of a step that has succeeded beside its report.
+func (view actionView) judged() actionView {
+	if view.Report == nil || view.Outcome == nil {
+		return view
+	}
+	judged := *view.Report
+	judged.concern = view.Outcome.judge(judged.concern)
+	view.Report = &judged
+	if !view.Outcome.Running && view.Outcome.Result.Tone == "" {
+		judged.Caveats, view.Outcome = view.Outcome, nil
+	}
+	return view
 }
 
 func (a action) page(o *order, view actionView) page {
@@ -234,7 +247,7 @@ func (a action) begin(o *order, at attempt, kit givenKit) {
 	if previews {
 		title = say("do_previewing")
 	}
-	o.begin(a.key(o), title, func(ctx context.Context, t *task) (concern, error) {
+	o.begin(a.key(o), &task{view: taskView{Title: title}, vault: o.Vault}, func(ctx context.Context, t *task) (concern, error) {
 		o.task = t
 		got, err := a.step(ctx, o, at.preview != nil, kit)
 		if err != nil || got.Tone == bad {

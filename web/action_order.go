@@ -70,7 +70,7 @@ func (o *order) failed(heard transcript, err error) (report, error) {
 type givenKit struct{ text, file string }
 
 func kitOf(posted url.Values) givenKit {
-	return givenKit{strings.TrimSpace(posted.Get("kit")), strings.Trim(strings.TrimSpace(posted.Get("kit-file")), `"`)}
+	return givenKit{strings.TrimSpace(posted.Get("kit")), typedPlace(posted.Get("kit-file"))}
 }
 
 // longKit limits the file of a kit, which may be its page for printing.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/health/situation"
+	"holdfast/internal/remedy"
 	"holdfast/vault/follow"
 	"holdfast/web/overview"
 )
@@ -35,6 +36,11 @@ func (v *voice) inOwnWords(root string) (*voice, error) {
 		own.pages[name] = clone.Funcs(own.funcs(root))
 	}
 	return own, nil
+}
+
+// hasOwnWordsFor reports whether a step about disks takes the place of a remedy for a network, and of its command.
+func (v *voice) hasOwnWordsFor(r remedy.Remedy) bool {
+	return v.alone == nil && v.Text[ownPrefix+"next_"+string(r.Kind)] != ""
 }
 
 // storeOf looks at the folders of a vault.

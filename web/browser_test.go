@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/url"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -61,7 +62,8 @@ func TestViewsInABrowser(t *testing.T) {
 		{"people", "shop/people", "Anna"}, {"jobs", "shop/jobs", "photos"}, {"pins", "shop/buckets", "invoices"},
 		{"changes", "shop/changes?bucket=photos", "export"},
 		{"snapshots", "shop/snapshots", "nightly"}, {"snapshots-empty", "new/snapshots", "no snapshots"}, {"files", "shop/files" + f.in("/shop"), "prices"},
-		{"search", "shop/files?q=pri", "prices"}, {"versions", "shop/versions" + f.in("/shop/prices.csv"), "Version <"}, {"restore", "shop/restore" + f.in("/shop"), "are restored"},
+		{"search", "shop/files?q=pri", "prices"}, {"versions", "shop/versions" + f.in("/shop/prices.csv"), "Version <"}, {"restore", "shop/restore" + f.in("/shop"), "must not exist"},
+		{"restored", "shop/restore", "are restored"},
 	} {
 		look(v[0], m, "vault/"+v[1], v[2])
 	}
@@ -81,6 +83,7 @@ func TestViewsInABrowser(t *testing.T) {
 	b.Until("four are lost", `document.querySelector("#loss").innerText.includes("412 of 412 snapshots would be lost without bakery, bookshop, clinic, garage") && document.activeElement.id == "lose-3"`)
 	b.Shoot("whatif")
 
+	keepsWhatIsTyped(t, b)
 	lookAtFlows(t, b, look)
 
 	b.Dark()
@@ -95,4 +98,25 @@ func TestViewsInABrowser(t *testing.T) {
 		t.Fatal(err)
 	}
 	look("dark-zh-guard", her, "guard/Shop/", "想删除")
+}
+
+// keepsWhatIsTyped types into a form that the server changes with every request.
+func keepsWhatIsTyped(t *testing.T, b *pagetest.Browser) {
+	m := newMachine(t, nil)
+	var requests atomic.Int64
+	m.actions = []action{{Name: "invite", Form: func(*order) form {
+		counted := input{Kind: inputLines, Name: "words", Label: say("as_is", "text", int(requests.Add(1)))}
+		return form{Fields: []input{counted, ask(inputTime, "hour", "daily_hour").preset(defaultHour), ask(inputCheck, "sure", "offsite_sure")}}
+	}}}
+	b.Do("open", chromedp.Navigate(m.serve().url+"do/invite"))
+	pagetest.Eval[bool](b, `act.hour.value = "", act.sure.checked = true, act.words.style.height = "200px", act.words.focus(), true`)
+	for _, keys := range []string{"one ", "two"} {
+		b.Do("type", chromedp.KeyEvent(keys))
+		pagetest.Eval[bool](b, `window.old = act.words, true`)
+		b.Until("the form is replaced", `act.words != window.old`)
+	}
+	const want = "one two,,true,200px"
+	if got := pagetest.Eval[string](b, `[act.words.value, act.hour.value, act.sure.checked, act.words.style.height].join()`); got != want {
+		t.Errorf("the form has %q, not %q", got, want)
+	}
 }

@@ -24,6 +24,7 @@ type keyView struct {
 }
 
 func (s *Server) showBuckets(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	v.stored.renewFor(r)
 	work := func(ctx context.Context) (overview.Stored, error) { return s.askStored(ctx, v.name) }
 	q := question[overview.Stored]{every: renewal(v.stored.peek().Err), work: work}
 	view := bucketsView{answer: v.stored.ask(s, q, patience).current(), URL: v.url, NoGateway: s.noGateway(v)}
@@ -31,7 +32,7 @@ func (s *Server) showBuckets(w http.ResponseWriter, r *http.Request, v *vaultSta
 	view.Keys, err = s.keysOf(v)
 	view.Cause, view.KeysUnread = causeOf(view.Err), causeOf(err)
 	p := vaultPage(v, "buckets", "buckets", view)
-	p.Live = liveQuick * 2
+	p.Live, p.Age = liveQuick*2, view.age(v, s.now())
 	s.render(w, r, p)
 }
 

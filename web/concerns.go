@@ -33,8 +33,11 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 		if rows == nil {
 			rows = spaceRowsOf(f, c)
 		}
-		if rows == nil && c.Kind != health.Blind { // in English, as its source words it; the verdict itself may be what is unknown
-			rows = []concern{{toneOf(c), say("as_is", "text", plainly(c.Subject)), say("as_is", "text", c.Next), "", nil}}
+		for i, row := range rows {
+			rows[i] = withStepsOf(v, f, row, c)
+		}
+		if rows == nil && c.Kind != health.Blind { // the verdict itself may be what is unknown
+			rows = []concern{rowOf(v, c)}
 		}
 		if c.NeedsPerson() {
 			alarms = append(alarms, rows...)
@@ -45,6 +48,10 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 	if _, unread := s.loadJobs(); unread != nil {
 		afterCritical := len(slices.DeleteFunc(slices.Clone(alarms), func(c concern) bool { return c.Tone != bad }))
 		alarms = slices.Insert(alarms, afterCritical, concern{watch, s.sayJobsUnread(unread), say("jobs_unread_next"), v.url + "/jobs", nil})
+	}
+	alarms = append(alarms, harmedCopyRows(v, f)...)
+	if len(alarms) == 0 && len(f.Warnings) > 0 && f.Verdict.Safe() {
+		alarms = []concern{{Tone: watch, Text: say("check_warned"), Next: say("next_status")}}
 	}
 	return alarms, append(copyRows(f), notes...)
 }
@@ -79,7 +86,7 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		text := say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key)
 		return []concern{{watch, text, say("next_job"), v.url + "/jobs", nil}}
 	case health.KeepRulesStuck:
-		return []concern{{toneOf(c), say("job_rules_stuck", "job", c.Key), say("as_is", "text", wholeText(c.Next)), "", nil}}
+		return []concern{withPlan(v, concern{Tone: toneOf(c), Text: say("job_rules_stuck", "job", c.Key)}, c.Plan())}
 	case health.LongPastOff:
 		return []concern{{still, say("past_off"), say("past_off_next", "command", c.Next), "", nil}}
 	case health.BucketsAlarm:
@@ -90,6 +97,11 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return lossRowsOf(v, f, c)
 	case health.ChangeUrgent, health.ChangeDue, health.OperatorLeaving, health.VotesLost:
 		return operatorRowsOf(v, f, c)
+	case health.OperatorAway, health.OperatorTrouble:
+		if !f.Verdict.Safe() { // the verdict names them
+			return []concern{}
+		}
+		return []concern{{Tone: toneOf(c), Text: say("some_" + string(c.Kind)), Next: say("next_status")}}
 	case health.MarginLow:
 		return []concern{marginRow(f, c)}
 	case health.ReplacementsSpent:

@@ -1,6 +1,12 @@
 package web
 
-import "maps"
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+
+	"holdfast/app/messages"
+)
 
 // transcript is the last message of each type that a command has printed.
 type transcript map[string][]byte
@@ -21,33 +27,53 @@ func (s *Server) converseIn(vault string, t *task, input string, args []string) 
 	return out.heard, err
 }
 
-type exitMessage struct {
-	Error struct {
-		Code string `json:"code"`
-	} `json:"error"`
+// decoded returns the last message of a type that a command has printed; nil if there is none.
+func decoded[T messages.Message](heard transcript) *T {
+	var empty T
+	return decodedLike(heard, empty)
+}
+
+// decodedLike is decoded for a struct that is printed under several types.
+func decodedLike[T messages.Message](heard transcript, m T) *T {
+	if json.Unmarshal(heard[m.MessageType()], &m) != nil {
+		return nil
+	}
+	return &m
 }
 
 // exitName is the name of the exit code, as in docs/reference/exit-codes.md; empty if the command has named none.
 func (h transcript) exitName() string {
-	if m := decoded[exitMessage](h, "exit_error"); m != nil {
+	if m := decoded[messages.Failure](h); m != nil {
 		return m.Error.Code
 	}
 	return ""
 }
 
-// failed words the failure of a command, and unfolds its messages.
+// failed words the failure of a command with its cause and its remedies, and unfolds its messages.
 func failed(t *task, heard transcript, verdict phrase, err error) concern {
-	name := heard.exitName()
-	if name == "" && err != nil {
-		t.log(err.Error())
-	}
 	t.change(func(v *taskView) { v.Unfolded = true })
-	next, known := map[string]phrase{
-		"E_WRONG_PHRASE": say("exit_words"), "E_NO_VAULT": say("exit_no_vault"), "E_BUSY": say("exit_busy"), "E_FULL": say("exit_full"), "E_NETWORK": say("exit_network"),
-		"E_NO_RIGHT": say("exit_no_right"),
-	}[name]
-	if !known {
-		next = say("exit_other")
+	m := decoded[messages.Failure](heard)
+	if m == nil {
+		if err != nil {
+			t.log(err.Error())
+		}
+		return concern{Tone: bad, Text: verdict, Next: say("exit_other")}
 	}
-	return concern{Tone: bad, Text: verdict, Next: next}
+	cause := say(cmp.Or(exitKeys()[m.Error.Code], "exit_other"))
+	if m.Error.Code == "E_FAILED" { // its remedies are guesses, which the hint has
+		return concern{Tone: bad, Text: verdict, Next: cause}
+	}
+	c := withPlan(t.vault, concern{Tone: bad, Text: verdict}, m.Plan())
+	c.Next = cause.followedBy(c.Next)
+	return c
+}
+
+// exitKeys has the sentence for each exit code that names a cause.
+func exitKeys() map[string]string {
+	return map[string]string{
+		"E_WRONG_PHRASE": "exit_words", "E_NO_VAULT": "exit_no_vault", "E_BUSY": "exit_busy", "E_FULL": "exit_full", "E_NETWORK": "exit_network",
+		"E_NO_RIGHT": "exit_no_right", "E_SOURCE_UNREAD": "exit_unread", "E_BELOW_TARGET": "exit_below", "E_ATTENTION": "exit_attention",
+		"E_RETENTION": "exit_retention", "E_DATA_OUT_OF_REACH": "exit_out_of_reach", "E_DATA_LOST": "exit_lost", "E_INTEGRITY": "exit_integrity",
+		"E_CLOCK": "exit_clock", "E_USAGE": "exit_usage", "E_CONFIG": "exit_config", "E_INTERRUPTED": "exit_interrupted",
+	}
 }

@@ -23,6 +23,7 @@ type requestView struct {
 	Mark       mark
 	Stages     []stage
 	Changes    []changeRow
+	Meaning    *meaning // of a deletion that is requested
 	Buttons    []link
 }
 
@@ -33,6 +34,7 @@ type stage struct {
 }
 
 func (s *Server) showDeletions(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	v.facts.renewFor(r)
 	k := s.know(v)
 	s.render(w, r, s.factsPage(v, k, "deletions", deletionsView{
 		Facts: k,
@@ -55,6 +57,9 @@ func askedFor(r overview.Request) phrase {
 func requestViewOf(v *vaultState, f overview.Facts, r overview.Request) requestView {
 	view := requestView{ID: short(r.ID), Reason: r.Reason, Text: askedFor(r), Mark: mark{still, say("state_" + string(r.State))}, Stages: stagesOf(f, r)}
 	view.Changes = changeRows(r.Changes)
+	if r.Facts != nil {
+		view.Meaning = new(meaningOf(v.name, overview.Matter{Kind: r.Kind, State: r.State, Facts: *r.Facts}))
+	}
 	switch {
 	case r.Attention:
 		view.Mark.Tone = bad

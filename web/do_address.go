@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"holdfast/app/messages"
 	"holdfast/p2p/network/invitation"
 )
 
@@ -29,15 +30,9 @@ func addressForm(o *order) form {
 	return f
 }
 
-// addressMessage has the fields of node_address that the page shows.
-type addressMessage struct {
-	Line      string   `json:"line"`
-	Addresses []string `json:"addresses"`
-}
-
 func showAddress(_ context.Context, o *order) (report, error) {
 	heard, err := o.run(append([]string{"node", "address", "--dir=" + o.cfg.NodeDir, "--"}, linesOf(o.get("ip"))...)...)
-	m := decoded[addressMessage](heard, "node_address")
+	m := decoded[messages.NodeAddress](heard)
 	if m == nil {
 		return o.failed(heard, err)
 	}
@@ -49,11 +44,6 @@ func mendForm(*order) form {
 	return form{Fields: []input{{Kind: inputLines, Name: "line", Label: say("mend_line")}}}
 }
 
-// mendedMessage has the field of network_mended that the page shows.
-type mendedMessage struct {
-	Operator string `json:"operator"`
-}
-
 func mendAddress(_ context.Context, o *order) (report, error) {
 	e, err := invitation.Open([]byte(o.get("line")))
 	if err == nil {
@@ -63,7 +53,7 @@ func mendAddress(_ context.Context, o *order) (report, error) {
 		return report{}, err
 	}
 	heard, err := o.converse(o.task, o.get("line"), "network", "mend", "-", "--dir="+o.cfg.NodeDir)
-	m := decoded[mendedMessage](heard, "network_mended")
+	m := decoded[messages.Mended](heard)
 	if m == nil {
 		return o.failed(heard, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 )
 
@@ -28,20 +29,12 @@ func aloneArgs(o *order, more ...string) []string {
 	return a.args(append(more, "--config="+o.cfg.JobsFile, "--language="+o.Language)...)
 }
 
-// storePlan has the fields of setup_plan that describe a store.
-type storePlan struct {
-	NewVault *newVault `json:"new_vault"`
-	Folders  []struct {
-		Disk int `json:"disk"`
-	} `json:"store"`
-}
-
-func (p storePlan) sharesADisk() bool {
+func sharesADisk(folders []messages.StoreFolder) bool {
 	disks := map[int]bool{}
-	for _, f := range p.Folders {
+	for _, f := range folders {
 		disks[f.Disk] = true
 	}
-	return len(disks) < len(p.Folders)
+	return len(disks) < len(folders)
 }
 
 // previewAlone has setup check the folders, and says what a store cannot protect against.
@@ -53,13 +46,18 @@ func previewAlone(_ context.Context, o *order) (report, error) {
 	if slices.ContainsFunc(slices.Concat(paths, stores), func(path string) bool { return !filepath.IsAbs(path) }) {
 		return refuse(say("restore_relative"))
 	}
+	for _, path := range paths {
+		if slices.ContainsFunc(stores, func(store string) bool { return filepath.Clean(store) == filepath.Clean(path) }) {
+			return refuse(say("alone_in_itself", "path", path))
+		}
+	}
 	heard, err := o.run(aloneArgs(o, "--dry-run")...)
 	if err != nil {
 		return o.failed(heard, err)
 	}
 	plan := concern{Tone: still, Text: say("alone_plan", "paths", paths, "stores", stores)}
-	p := cmp.Or(decoded[storePlan](heard, "setup_plan"), &storePlan{})
-	if p.sharesADisk() {
+	p := cmp.Or(decoded[messages.SetupPlan](heard), &messages.SetupPlan{})
+	if sharesADisk(p.Store) {
 		plan.Tone = watch
 		plan.Next = say("alone_same_disk")
 	}
@@ -76,9 +74,10 @@ func previewAlone(_ context.Context, o *order) (report, error) {
 
 func startAlone(_ context.Context, o *order) (report, error) {
 	heard, err := o.run(aloneArgs(o)...)
-	end := decoded[setupEnd](heard, "setup")
+	end := decoded[messages.SetupEnd](heard)
 	r := report{concern: setupResult(o.task, heard, end, err)}
 	if end != nil {
+		o.store.hold()
 		v := o.vault(end.Name)
 		v.changed()
 		r.Buttons = []link{{URL: v.url + "/", Text: say("setup_show")}}

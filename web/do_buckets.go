@@ -3,6 +3,8 @@ package web
 import (
 	"cmp"
 	"context"
+
+	"holdfast/app/messages"
 )
 
 func bucketActions() []action {
@@ -28,15 +30,7 @@ func addKeyForm(o *order) form {
 	return form{Fields: []input{ask(inputText, "name", "key_name"), ask(inputText, "bucket", "key_bucket").optional(), level}}
 }
 
-// keyAdded has the fields of s3_key_added that the page shows.
-type keyAdded struct {
-	ID       string `json:"access_key_id"`
-	Secret   string `json:"secret_access_key"`
-	Endpoint string `json:"endpoint"`
-	Region   string `json:"region"`
-}
-
-func (k keyAdded) lines() []copyLine {
+func keyLines(k *messages.KeyAdded) []copyLine {
 	return []copyLine{
 		{say("key_id"), k.ID}, {say("key_secret"), k.Secret}, {say("key_endpoint"), k.Endpoint}, {say("key_region"), k.Region},
 	}
@@ -44,13 +38,13 @@ func (k keyAdded) lines() []copyLine {
 
 func addKey(_ context.Context, o *order) (report, error) {
 	heard, err := o.run("s3", "key", "add", "--allow="+o.get("level")+":"+cmp.Or(o.get("bucket"), "*"), "--", o.get("name"))
-	k := decoded[keyAdded](heard, "s3_key_added")
+	k := decoded[messages.KeyAdded](heard)
 	if k == nil {
 		return o.failed(heard, err)
 	}
 	return report{
 		concern: concern{Tone: good, Text: say("key_added", "name", o.get("name")), Next: say("key_added_next")},
-		Lines:   k.lines(),
+		Lines:   keyLines(k),
 	}, nil
 }
 

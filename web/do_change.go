@@ -5,20 +5,16 @@ import (
 	"reflect"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/internal/ident"
 	"holdfast/vault/follow"
 	"holdfast/web/overview"
 )
 
-// changeMessage has the field of the message charter that the page shows.
-type changeMessage struct {
-	State string `json:"state"`
-}
-
 // change runs holdfast vault change. A request that waits is a result, and no failure.
 func (o *order) change(args ...string) (report, error) {
 	heard, err := o.runWithKit(append([]string{"vault", "change"}, args...)...)
-	m := decoded[changeMessage](heard, "charter")
+	m := decoded[messages.Charter](heard)
 	switch {
 	case m == nil || err != nil && (m.State == "done" || heard.exitName() != "E_RETENTION"):
 		return o.failed(heard, err)
@@ -90,31 +86,11 @@ func revoke(_ context.Context, o *order) (report, error) {
 	return succeed(say("revoke_done", "name", o.Previewed.Body), say("revoke_done_next"))
 }
 
-// networkPlan has the fields of network_plan that the page shows.
-type networkPlan struct {
-	Changes bool `json:"changes"`
-	Waits   bool `json:"waits"`
-	Idle    bool `json:"protects_nothing"`
-	Steps   []struct {
-		dueItem
-		Outcome  follow.Outcome `json:"outcome"`
-		Action   follow.Action  `json:"action"`
-		Newcomer *dueItem       `json:"newcomer"`
-	} `json:"steps"`
-}
-
-type dueItem struct {
-	Kind      follow.Kind `json:"kind"`
-	Name      string      `json:"name"`
-	Key       string      `json:"key"`
-	InvitedBy string      `json:"invited_by"`
-}
-
 // previewFollowing names each new operator. Its Body holds the flags that accept exactly those.
 func previewFollowing(_ context.Context, o *order) (report, error) {
 	chosen := o.flags("accept", "decline")
 	heard, err := o.run(append([]string{"vault", "change", "--follow-network", "--dry-run"}, chosen...)...)
-	plan := decoded[networkPlan](heard, "network_plan")
+	plan := decoded[messages.NetworkPlan](heard)
 	if plan == nil || err != nil {
 		return o.failed(heard, err)
 	}
@@ -122,7 +98,7 @@ func previewFollowing(_ context.Context, o *order) (report, error) {
 	for _, s := range plan.Steps {
 		effect, newcomer := say("follow_"+string(s.Outcome)), s.Newcomer
 		if newcomer == nil && s.Kind == follow.Arrives {
-			newcomer = &s.dueItem
+			newcomer = &s.Due
 		}
 		taken := s.Outcome == follow.Included || s.Outcome == follow.Later
 		if taken {
@@ -132,10 +108,10 @@ func previewFollowing(_ context.Context, o *order) (report, error) {
 		switch {
 		case taken && newcomer != nil:
 			chosen = append(chosen, "--accept="+newcomer.Key)
-			r.Points = append(r.Points, newcomer.introduction())
+			r.Points = append(r.Points, introduce(newcomer))
 			r.Buttons = append(r.Buttons, o.choice("decline", *newcomer))
 		case s.Kind == follow.Arrives && (s.Outcome == follow.Declined || s.Outcome == follow.Unconfirmed):
-			r.Buttons = append(r.Buttons, o.choice("accept", s.dueItem))
+			r.Buttons = append(r.Buttons, o.choice("accept", s.Due))
 		case s.Outcome == follow.NeedsGuardians:
 			r.Buttons = append(r.Buttons, o.Vault.button("add-guardian"), o.Vault.button("move"))
 		}
@@ -154,7 +130,7 @@ func previewFollowing(_ context.Context, o *order) (report, error) {
 	return r, nil
 }
 
-func (d dueItem) introduction() phrase {
+func introduce(d *messages.Due) phrase {
 	by := say("founder")
 	if d.InvitedBy != "" {
 		by = say("invited_by", "name", d.InvitedBy)
@@ -163,7 +139,7 @@ func (d dueItem) introduction() phrase {
 }
 
 // choice is a button that asks again, with one more operator accepted or declined.
-func (o *order) choice(verb string, d dueItem) link {
+func (o *order) choice(verb string, d messages.Due) link {
 	pairs := []string{verb, d.Key}
 	for _, earlier := range []string{"accept", "decline"} {
 		for _, key := range o.Values[earlier] {
@@ -189,7 +165,7 @@ func followNetwork(ctx context.Context, o *order) (report, error) {
 		return o.change(args...)
 	}
 	// Only the refusal is noted. The command then fails if something else stays due, as the preview has said.
-	if heard, err := o.run(append([]string{"vault", "change"}, args...)...); heard["network_plan"] == nil {
+	if heard, err := o.run(append([]string{"vault", "change"}, args...)...); decoded[messages.NetworkPlan](heard) == nil {
 		return o.failed(heard, err)
 	}
 	return succeed(say("follow_noted"), phrase{})

@@ -55,9 +55,9 @@ func foldersForm(o *order, j jobs.Job) form {
 	return form{Body: p, Fields: []input{ask(inputLines, "exclude", "exclude").preset(chosen).optional()}}
 }
 
-// browsedIn returns the folder that a form asks to list. Explorer copies a path with quotes.
+// browsedIn returns the folder that a form asks to list.
 func browsedIn(values url.Values) string {
-	return cmp.Or(values.Get("edit"), withHome(strings.Trim(strings.TrimSpace(values.Get("in")), `"`)))
+	return cmp.Or(values.Get("edit"), typedPlace(values.Get("in")))
 }
 
 // pickerIn lists a folder, by default the user's own. Listed paths are shown beside the list, and cannot be ticked in it.

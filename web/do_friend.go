@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
-	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/p2p/friendrpc"
 	"holdfast/p2p/reach"
 )
@@ -19,7 +19,7 @@ func friendForm(*order) form {
 	}}
 }
 
-func friendsFolder(o *order) string { return withHome(strings.Trim(o.get("folder"), `"`)) }
+func friendsFolder(o *order) string { return typedPlace(o.get("folder")) }
 
 func previewFriendsCopy(_ context.Context, o *order) (report, error) {
 	if !filepath.IsAbs(friendsFolder(o)) {
@@ -45,13 +45,7 @@ func makeNewLine(_ context.Context, o *order) (report, error) {
 	return o.runKeep(append(o.flags("name"), "--new-line"))
 }
 
-// keepLine has the fields of keep_line that the page shows.
-type keepLine struct {
-	Line      string   `json:"line"`
-	Addresses []string `json:"addresses"` // the farthest reaching first
-}
-
-// runKeep runs holdfast offsite keep, and shows its line and its warnings. An offer for a space that has a line gives no other.
+// runKeep runs holdfast offsite keep, and shows its line. An offer for a space that has a line gives no other.
 func (o *order) runKeep(args []string) (report, error) {
 	defer o.kept.expire()
 	heard, err := o.run(append([]string{"offsite", "keep"}, args...)...)
@@ -60,18 +54,15 @@ func (o *order) runKeep(args []string) (report, error) {
 	}
 	name := o.get("name")
 	r := report{concern: concern{Tone: good, Text: say("friend_offer_changed", "name", name), Buttons: []link{o.button("keep-line", "name", name)}}}
-	if m := decoded[keepLine](heard, "keep_line"); m != nil {
+	if m := decoded[messages.KeepLine](heard); m != nil {
 		r.concern = concern{Tone: good, Text: say("shop_send", "name", name), Next: say("friend_send_next", "span", friendrpc.LineLife)}
-		r.Points, r.Lines = m.limits(), []copyLine{{say("friend_line", "name", name), m.Line}}
-	}
-	for _, warning := range o.task.snapshot().Lines {
-		r.Points = append(r.Points, say("as_is", "text", warning))
+		r.Points, r.Lines = limitsOf(m), []copyLine{{say("friend_line", "name", name), m.Line}}
 	}
 	return r, nil
 }
 
-// limits says from where the line cannot be used, or why it may stop working.
-func (m keepLine) limits() []phrase {
+// limitsOf says from where the line cannot be used, or why it may stop working.
+func limitsOf(m *messages.KeepLine) []phrase {
 	var all []reach.Endpoint
 	for _, text := range m.Addresses {
 		if at, err := reach.ParseEndpoint(text); err == nil {

@@ -1,6 +1,10 @@
 package web
 
-import "context"
+import (
+	"context"
+
+	"holdfast/app/messages"
+)
 
 // noGateway has no tone while a gateway serves the vault on this machine.
 func (s *Server) noGateway(v *vaultState) concern {
@@ -19,11 +23,6 @@ func startGatewayForm(o *order) form {
 	return form{Fields: []input{listen}}
 }
 
-// gatewayService has the field of s3_service that the page shows.
-type gatewayService struct {
-	Lasting bool `json:"lasting"`
-}
-
 // startGateway installs no service over an existing one, whose flags would be lost.
 func startGateway(ctx context.Context, o *order) (r report, err error) {
 	installed, err := o.resumeGateway(ctx, o.Vault.name)
@@ -32,16 +31,16 @@ func startGateway(ctx context.Context, o *order) (r report, err error) {
 	}
 	if !installed {
 		heard, err := o.run(append([]string{"s3", "service", "install"}, o.flags("listen")...)...)
-		service := decoded[gatewayService](heard, "s3_service")
+		service := decoded[messages.GatewayService](heard)
 		if service == nil || err != nil {
 			return o.failed(heard, err)
 		}
 		if !service.Lasting {
 			r.Points = []phrase{say("gateway_not_lasting")}
 		}
-		if first := decoded[keyAdded](heard, "s3_key_added"); first != nil {
+		if first := decoded[messages.KeyAdded](heard); first != nil {
 			r.Next = say("gateway_first_key")
-			r.Lines = first.lines()
+			r.Lines = keyLines(first)
 		}
 	}
 	r.Tone = good

@@ -35,6 +35,7 @@ type invitedView struct {
 }
 
 func (s *Server) showPeople(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	v.facts.renewFor(r)
 	k := s.know(v)
 	view := peopleView{Facts: k, Add: []link{v.button("add-guardian")}, Move: []link{v.button("move")}, Outcome: s.latest("invitation")}
 	for _, g := range k.Guardians {
@@ -168,6 +169,9 @@ func replaced(o *order) (name string, is bool) {
 
 func previewAppointment(_ context.Context, o *order) (report, error) {
 	f, names := o.know(o.Vault).Facts, o.Values["new"]
+	if len(f.Guardians) == 0 && len(names) < 2 {
+		return refuse(say("appoint_both"))
+	}
 	r := report{concern: concern{Tone: still, Text: say("appoint_adds", "names", names)}, Points: voided(f)}
 	if old, is := replaced(o); is && len(names) > 1 {
 		return refuse(say("appoint_one"))

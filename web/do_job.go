@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
@@ -55,20 +56,11 @@ func ofJob(of func(*order, jobs.Job) form) func(*order) form {
 	}
 }
 
-// jobChanged has the fields of config_change that the page shows.
-type jobChanged struct {
-	Excluded []string  `json:"excluded"`
-	Untold   []string  `json:"untold"`
-	Due      time.Time `json:"due"`
-	Expiring int       `json:"expiring"`
-	Oldest   time.Time `json:"oldest_kept"`
-}
-
 // changeJob returns nil and the failure if the command has changed nothing.
-func (o *order) changeJob(input string, flags ...string) (*jobChanged, report) {
+func (o *order) changeJob(input string, flags ...string) (*messages.ConfigChange, report) {
 	args := slices.Concat([]string{"config", "change", "--config=" + o.cfg.JobsFile}, flags, []string{"--", o.get("job")})
 	heard, err := o.converseIn("", o.task, input, args)
-	if m := decoded[jobChanged](heard, "config_change"); m != nil {
+	if m := decoded[messages.ConfigChange](heard); m != nil {
 		return m, report{concern: concern{Tone: good, Text: say("job_changed", "job", o.get("job"))}}
 	}
 	return nil, report{concern: failed(o.task, heard, say("job_unchanged"), err)}
@@ -105,7 +97,7 @@ func changeSchedule(_ context.Context, o *order) (report, error) {
 	}
 	m, r := o.changeJob("", "--schedule="+text)
 	if m != nil {
-		r.Next = say("schedule_next", "time", m.Due)
+		r.Next = say("schedule_next", "time", m.Due.OrZero())
 	}
 	return r, nil
 }
@@ -156,8 +148,8 @@ func previewKeep(_ context.Context, o *order) (report, error) {
 	if m.Expiring > 0 {
 		r.Tone, r.Text = watch, say("keep_expiring", "number", strconv.Itoa(m.Expiring))
 	}
-	if !m.Oldest.IsZero() {
-		r.Points = append(r.Points, say("keep_oldest", "time", m.Oldest))
+	if m.Oldest != nil {
+		r.Points = append(r.Points, say("keep_oldest", "time", m.Oldest.OrZero()))
 	}
 	if o.get("hold") != "" {
 		r.Points = append(r.Points, say("keep_holds_last"))

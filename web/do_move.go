@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/internal/prose"
 	"holdfast/store/seats"
@@ -58,66 +58,16 @@ func moveArgs(o *order) []string {
 	return args
 }
 
-// movePlan has the fields of move_plan that the page shows.
-type movePlan struct {
-	Snapshots int      `json:"snapshots"`
-	Buckets   []string `json:"buckets"`
-	Doubts    []string `json:"doubts"`
-	Holds     []struct {
-		ID    string    `json:"id"`
-		Until time.Time `json:"until"`
-		Left  bool      `json:"left_behind"`
-	} `json:"strict_holds"`
-	Locks []struct {
-		Bucket   string `json:"bucket"`
-		Versions int    `json:"versions"`
-	} `json:"locks"`
-	States []struct {
-		ID   string    `json:"id"`
-		Time time.Time `json:"time"`
-		Left bool      `json:"left_behind"`
-	} `json:"held_states"`
-}
-
-// moveEnd has the fields of the message move that the page shows.
-type moveEnd struct {
-	Switched bool   `json:"switched"`
-	OldName  string `json:"old_name"`
-	Todo     []todo `json:"todo"`
-}
-
-// moveRoom has the fields of move_room that the page shows.
-type moveRoom struct {
-	Offer     int64    `json:"bytes_to_offer"`
-	LimitedBy []string `json:"limited_by"`
-	Snapshots []struct {
-		ID          string    `json:"id"`
-		Time        time.Time `json:"time"`
-		HeldUntil   time.Time `json:"held_until"`
-		StrictUntil time.Time `json:"strict_until"`
-	} `json:"snapshots"`
-	States []struct {
-		ID    string    `json:"id"`
-		Time  time.Time `json:"time"`
-		Until time.Time `json:"until"`
-	} `json:"held_states"`
-	Buckets []string `json:"buckets"`
-	Locks   []struct {
-		Bucket   string `json:"bucket"`
-		Versions int    `json:"versions"`
-	} `json:"locks"`
-}
-
-// report lists what would stay behind.
-func (m moveRoom) report() report {
+// noRoomReport lists what would stay behind.
+func noRoomReport(m *messages.MoveRoom) report {
 	next := say("move_no_room_next", "names", m.LimitedBy, "size", prose.FormatSize(m.Offer))
 	r := report{concern: concern{Tone: bad, Text: say("move_no_room"), Next: next}}
 	for _, s := range m.Snapshots {
 		r.Points = append(r.Points, say("move_stays", "id", short(s.ID), "time", s.Time))
-		if !s.StrictUntil.IsZero() {
-			r.Points = append(r.Points, say("move_hold", "id", short(s.ID), "time", s.StrictUntil))
-		} else if !s.HeldUntil.IsZero() {
-			r.Points = append(r.Points, say("move_stays_held", "id", short(s.ID), "time", s.HeldUntil))
+		if s.StrictUntil != nil {
+			r.Points = append(r.Points, say("move_hold", "id", short(s.ID), "time", *s.StrictUntil))
+		} else if s.HeldUntil != nil {
+			r.Points = append(r.Points, say("move_stays_held", "id", short(s.ID), "time", *s.HeldUntil))
 		}
 	}
 	for _, s := range m.States {
@@ -127,7 +77,7 @@ func (m moveRoom) report() report {
 		r.Points = append(r.Points, say("move_stays_bucket", "bucket", name))
 	}
 	for _, l := range m.Locks {
-		r.Points = append(r.Points, say("move_locks", "bucket", l.Bucket, "count", l.Versions))
+		r.Points = append(r.Points, say("move_locks", "bucket", l.Bucket, "count", int(l.Versions)))
 	}
 	return r
 }
@@ -136,17 +86,17 @@ func (m moveRoom) report() report {
 func previewMove(_ context.Context, o *order) (report, error) {
 	args, r := moveArgs(o), report{concern: concern{Tone: watch, Text: say("move_effect"), Next: say("move_effect_next")}}
 	heard, err := o.run(append(args, "--dry-run")...)
-	if end := decoded[moveEnd](heard, "move"); end != nil && end.Switched {
+	if end := decoded[messages.MoveEnd](heard); end != nil && end.Switched {
 		args, r.Points = append(args, "--again"), []phrase{say("move_again")}
 		heard, err = o.run(append(args, "--dry-run")...)
 	}
 	if err != nil {
 		return o.failed(heard, err)
 	}
-	if plan := decoded[movePlan](heard, "move_plan"); plan != nil {
-		r.Points = append(r.Points, plan.points()...)
+	if plan := decoded[messages.MovePlan](heard); plan != nil {
+		r.Points = append(r.Points, movePoints(plan)...)
 	}
-	v := decoded[newVault](heard, "move_vault")
+	v := decoded[messages.MoveVault](heard)
 	if v == nil {
 		r.Points, r.Body = append(r.Points, say("move_goes_on")), args
 		return r, nil
@@ -172,7 +122,7 @@ func previewMove(_ context.Context, o *order) (report, error) {
 	}
 	r.Points, r.Body = append(r.Points, place, guarded), args
 	for _, t := range v.Times {
-		r.Points = append(r.Points, say("move_time", "meaning", t.Meaning(), "days", t.Days()))
+		r.Points = append(r.Points, say("move_time", "meaning", purposeOf(t), "days", daysOf(t)))
 	}
 	if onOwnDisks && len(guardians) == 0 {
 		r.Points = append(r.Points, say("times_skipped"))
@@ -180,15 +130,15 @@ func previewMove(_ context.Context, o *order) (report, error) {
 	return r, nil
 }
 
-func (p movePlan) points() []phrase {
+func movePoints(p *messages.MovePlan) []phrase {
 	all := []phrase{say("move_carries", "snapshots", p.Snapshots, "buckets", len(p.Buckets))}
-	for _, h := range p.Holds {
+	for _, h := range p.StrictHolds {
 		if !h.Left {
 			all = append(all, say("move_hold", "id", short(h.ID), "time", h.Until))
 		}
 	}
 	for _, l := range p.Locks {
-		all = append(all, say("move_locks", "bucket", l.Bucket, "count", l.Versions))
+		all = append(all, say("move_locks", "bucket", l.Bucket, "count", int(l.Versions)))
 	}
 	for _, s := range p.States {
 		if !s.Left {
@@ -204,7 +154,7 @@ func (p movePlan) points() []phrase {
 // todoView is the Body of a result with the template "todo".
 type todoView struct {
 	Kit  []string // the files with the words
-	Todo []todo
+	Todo []messages.Todo
 }
 
 func moveVault(_ context.Context, o *order) (report, error) {
@@ -213,10 +163,10 @@ func moveVault(_ context.Context, o *order) (report, error) {
 		o.task.change(func(v *taskView) { v.Unfolded = true })
 	}
 	heard, err := o.run(args...)
-	end, room := decoded[moveEnd](heard, "move"), decoded[moveRoom](heard, "move_room")
+	end, room := decoded[messages.MoveEnd](heard), decoded[messages.MoveRoom](heard)
 	switch {
 	case end == nil && room != nil && heard.exitName() == "E_FULL":
-		return room.report(), nil
+		return noRoomReport(room), nil
 	case end == nil:
 		return o.failed(heard, err)
 	case !end.Switched:

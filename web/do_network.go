@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
+	"holdfast/app/messages"
 	"holdfast/app/site"
 	"holdfast/p2p/network/pass"
 )
@@ -30,6 +30,7 @@ func createForm(o *order) form {
 
 func createNetwork(_ context.Context, o *order) (report, error) {
 	defer o.network.expire()
+	defer o.node.expire()
 	network := strings.ToLower(strings.Join(strings.Fields(o.get("network")), "-"))
 	heard, err := o.run(slices.Concat([]string{"network", "create", "--dir=" + o.cfg.NodeDir, "--offer=" + o.get("offer") + "GB"},
 		o.flags("name", "host-name", "listen"), []string{"--", network})...)
@@ -55,14 +56,6 @@ func inviteForm(o *order) form {
 	}}
 }
 
-// invitationMessage has the fields of network_invitation that the page shows.
-type invitationMessage struct {
-	Code    string     `json:"code"`
-	Name    string     `json:"name"`
-	Expires time.Time  `json:"expires"`
-	Scope   site.Scope `json:"scope"`
-}
-
 func inviteShop(_ context.Context, o *order) (report, error) {
 	args := []string{"network", "invite"}
 	if o.hasNode() { // else a seat of the store invites
@@ -74,14 +67,14 @@ func inviteShop(_ context.Context, o *order) (report, error) {
 		}
 	}
 	heard, err := o.run(append(args, "--", o.get("name"))...)
-	inv := decoded[invitationMessage](heard, "network_invitation")
+	inv := decoded[messages.Invitation](heard)
 	if inv == nil {
 		return o.failed(heard, err)
 	}
 	done := concern{Tone: good, Text: say("shop_send", "name", inv.Name), Next: say("shop_send_next", "time", inv.Expires)}
 	r := report{concern: done, Lines: []copyLine{{say("join_line"), inv.Code}}}
-	if inv.Scope == site.Machine || inv.Scope == site.Local {
-		r.Tone, r.Points = watch, []phrase{say("shop_scope_" + string(inv.Scope))}
+	if scope := site.Scope(inv.Scope); scope == site.Machine || scope == site.Local {
+		r.Tone, r.Points = watch, []phrase{say("shop_scope_" + inv.Scope)}
 	}
 	return r, nil
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/ledger"
 	"holdfast/web/overview"
 )
@@ -31,8 +32,9 @@ func adviceOn(v *vaultState, f overview.Facts, r overview.Request) (next phrase,
 	for _, g := range f.Guardians {
 		names = append(names, g.Name)
 	}
-	if next = say("next_veto_guardian", "names", names); len(names) == 0 {
-		next, buttons = say("next_veto_owner"), []link{v.button("veto", "request", r.ID)}
+	next, buttons = say("next_veto_owner"), []link{v.button("veto", "request", r.ID)}
+	if len(names) > 0 {
+		next = say("next_veto_guardian", "names", names)
 	}
 	switch {
 	case r.Kind != ledger.RequestCharter:
@@ -76,18 +78,8 @@ func undoDeletion(_ context.Context, o *order) (report, error) {
 	return succeed(say("undo_done"), o.requestName())
 }
 
-// newsEvent has the fields of the message news that the page needs.
-type newsEvent struct {
-	ID      string `json:"id"`
-	Message string `json:"message"`
-}
-
-// wordedEvent adds how a person at this machine reads the event.
-type wordedEvent struct {
-	newsEvent
-	Plain   string `json:"plain"`
-	Covered bool   `json:"covered"` // the line of another event tells of it
-}
+// newsEvent is what identifies an event. Its message changes with its state.
+type newsEvent struct{ id, message string }
 
 // news runs holdfast news, and reports all events but those that were previewed. They are also its Body.
 func (o *order) news(flags ...string) (report, error) {
@@ -95,12 +87,12 @@ func (o *order) news(flags ...string) (report, error) {
 	r := report{concern: concern{Tone: still, Text: say("news_list")}}
 	shown, _ := o.Previewed.Body.([]newsEvent)
 	out := &output{task: o.task, heard: transcript{}, each: func(kind string, line []byte) {
-		var e wordedEvent
-		if kind != "news" || json.Unmarshal(line, &e) != nil {
+		var e messages.News
+		if kind != e.MessageType() || json.Unmarshal(line, &e) != nil {
 			return
 		}
-		if !e.Covered && !slices.Contains(shown, e.newsEvent) {
-			events, r.Points = append(events, e.newsEvent), append(r.Points, say("as_is", "text", wholeText(cmp.Or(e.Plain, e.Message))))
+		if event := (newsEvent{e.ID, e.Message}); !e.Covered && !slices.Contains(shown, event) {
+			events, r.Points = append(events, event), append(r.Points, sayNews(e.Kind, cmp.Or(e.Plain, e.Message)))
 		}
 	}}
 	errs := &output{task: o.task, heard: transcript{}}

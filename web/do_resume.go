@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/health/lossalarm"
 	"holdfast/ledger"
@@ -52,7 +53,7 @@ func resumeForm(o *order) form {
 }
 
 func previewResumption(_ context.Context, o *order) (report, error) {
-	paths, f := linesOf(o.get("paths")), o.know(o.Vault).Facts
+	paths, f := pathsIn(o.get("paths")), o.know(o.Vault).Facts
 	if i := slices.IndexFunc(paths, func(p string) bool { return !isFolder(p) }); i >= 0 {
 		return refuse(say("resume_no_folder", "path", paths[i]))
 	}
@@ -124,19 +125,19 @@ func resumeBackups(_ context.Context, o *order) (report, error) {
 			return o.failed(heard, err)
 		}
 	}
-	a := answers{Paths: linesOf(o.get("paths")), Hour: o.get("hour")}
+	a := answers{Paths: pathsIn(o.get("paths")), Hour: o.get("hour")}
 	heard, err := o.runWithKit(a.args(flags...)...)
-	end := decoded[setupEnd](heard, "setup")
+	end := decoded[messages.SetupEnd](heard)
 	if err != nil || end == nil || !end.Complete {
 		result := setupResult(o.task, heard, end, err)
 		result.Tone = bad // so that it can be repeated
 		return report{concern: result}, nil
 	}
 	o.forgetVault(o.Vault)
-	if slices.ContainsFunc(end.Todo, func(t todo) bool { return t.Kind == string(lossalarm.SuddenLoss) }) {
+	if slices.ContainsFunc(end.Todo, func(t messages.Todo) bool { return t.Kind == string(lossalarm.SuddenLoss) }) {
 		return report{concern: concern{Tone: watch, Text: say("setup_after_loss")}, Body: todoView{Todo: end.Todo}}, nil
 	}
-	if slices.ContainsFunc(end.Todo, func(t todo) bool { return t.Kind == string(health.NotResumed) }) {
+	if slices.ContainsFunc(end.Todo, func(t messages.Todo) bool { return t.Kind == string(health.NotResumed) }) {
 		return report{concern: concern{Tone: watch, Text: say("setup_not_resumed")}, Body: todoView{Todo: end.Todo}}, nil
 	}
 	return report{concern: concern{Tone: good, Text: say("setup_done")}, Body: todoView{Todo: end.Todo}}, nil

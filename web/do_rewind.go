@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/table"
 	"holdfast/internal/webpage"
 )
@@ -24,21 +25,10 @@ func withRewindChoices(fields ...input) form {
 	return f
 }
 
-// rewound has the fields of bucket_rewind that the page shows.
+// rewound is a rewind, with the first of its conflicts.
 type rewound struct {
-	To                  time.Time `json:"to"`
-	Undo                time.Time `json:"undo_to"`
-	Back, Changed, Gone struct{ Objects, Bytes int64 }
-	Others, Locked      int64
-	Existed, Complete   bool
-	Access              bool
-	Prefix              string
-
-	Since, Until time.Time
-	UndoSince    time.Time `json:"undo_since"`
-	UndoUntil    time.Time `json:"undo_until"`
-	Conflicts    int
-	named        conflictList
+	messages.Rewind
+	named conflictList
 }
 
 func (o *order) rewind(flags ...string) (*rewound, transcript, error) {
@@ -51,11 +41,11 @@ func (o *order) rewind(flags ...string) (*rewound, transcript, error) {
 	out, errs := &output{task: o.task, heard: transcript{}, each: named.hear}, &output{task: o.task, heard: transcript{}}
 	err := o.execute(o.vaultName(), "", out, errs, slices.Concat([]string{"bucket", "rewind"}, flags, []string{"--", o.get("bucket")}))
 	maps.Copy(out.heard, errs.heard)
-	m := decoded[rewound](out.heard, "bucket_rewind")
-	if m != nil {
-		m.named = named
+	m := decoded[messages.Rewind](out.heard)
+	if m == nil {
+		return nil, out.heard, err
 	}
-	return m, out.heard, err
+	return &rewound{*m, named}, out.heard, err
 }
 
 func (m rewound) points() []phrase {
@@ -80,7 +70,7 @@ func (m rewound) conflicts() []phrase {
 	if m.Conflicts == 0 {
 		return nil
 	}
-	return append([]phrase{say("rewind_conflicts", "n", m.Conflicts)}, m.named...)
+	return append([]phrase{say("rewind_conflicts", "n", int(m.Conflicts))}, m.named...)
 }
 
 // obstacle names the choice that a planned rewind still needs, if any.
@@ -111,7 +101,7 @@ func previewRewind(_ context.Context, o *order) (report, error) {
 	if o.get("missing") != "" {
 		r.Text, r.Next = say("changes_plan", "bucket", o.get("bucket")), say("changes_plan_next")
 	}
-	if r.Points, r.Body = m.points(), m.To; !m.Existed && m.Prefix == "" {
+	if r.Points, r.Body = m.points(), time.Time(m.To); !m.Existed && m.Prefix == "" {
 		r.Points = append(r.Points, say("rewind_removes_bucket"))
 	}
 	return r, nil
@@ -132,12 +122,12 @@ func rewind(_ context.Context, o *order) (report, error) {
 
 func (m rewound) result(o *order, verdict phrase) report {
 	done := concern{Tone: good, Text: verdict}
-	if !m.UndoSince.IsZero() {
-		undo := o.Vault.doURL("undo-changes", "bucket", o.get("bucket"), "key", table.ByRewind, "since", fieldTime(m.UndoSince), "until", fieldTime(m.UndoUntil))
+	if m.UndoSince != nil {
+		undo := o.Vault.doURL("undo-changes", "bucket", o.get("bucket"), "key", table.ByRewind, "since", fieldTime(m.UndoSince.OrZero()), "until", fieldTime(m.UndoUntil.OrZero()))
 		done.Buttons = []link{{URL: undo, Text: say("rewind_undo")}}
 	}
-	if !m.Undo.IsZero() {
-		undo := o.Vault.doURL("rewind", "bucket", o.get("bucket"), "to", m.Undo.Format(time.RFC3339))
+	if m.Undo != nil {
+		undo := o.Vault.doURL("rewind", "bucket", o.get("bucket"), "to", m.Undo.OrZero().Format(time.RFC3339))
 		done.Buttons = []link{{URL: undo, Text: say("rewind_undo")}}
 	}
 	return report{concern: done, Points: m.conflicts()}

@@ -3,6 +3,8 @@ package web
 import (
 	"context"
 	"encoding/json"
+
+	"holdfast/app/messages"
 )
 
 // mostConflicts is how many conflicts the page names.
@@ -17,8 +19,8 @@ func undoChangesForm(*order) form {
 type conflictList []phrase
 
 func (l *conflictList) hear(kind string, line []byte) {
-	var m struct{ Key string }
-	if kind == "bucket_rewind_key" && len(*l) < mostConflicts && json.Unmarshal(line, &m) == nil {
+	var m messages.RewindKey
+	if kind == m.MessageType() && len(*l) < mostConflicts && json.Unmarshal(line, &m) == nil {
 		*l = append(*l, say("rewind_conflict", "key", m.Key))
 	}
 }
@@ -35,7 +37,7 @@ func previewUndoChanges(_ context.Context, o *order) (report, error) {
 		return refuse(say("changes_nothing"))
 	}
 	plan := concern{Tone: watch, Text: say("changes_plan", "bucket", o.get("bucket")), Next: say("changes_plan_next")}
-	return report{concern: plan, Points: m.points(), Body: []string{"--since=" + fieldTime(m.Since), "--until=" + fieldTime(m.Until)}}, nil
+	return report{concern: plan, Points: m.points(), Body: []string{"--since=" + fieldTime(m.Since.OrZero()), "--until=" + fieldTime(m.Until.OrZero())}}, nil
 }
 
 // undoChanges takes the times of the preview.

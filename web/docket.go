@@ -17,6 +17,7 @@ type docketView struct {
 	Verdict verdictView
 	Trouble []string
 	Outcome *taskView // of an act on a request that has no card any more
+	Earlier *taskView // in its place while other requests wait, below them
 	Cards   paged[card]
 	Ended   []endedRow
 }
@@ -53,6 +54,7 @@ func taskNames(id string) []string {
 }
 
 func (s *Server) showDocket(w http.ResponseWriter, r *http.Request, g guarded) {
+	g.docket.renewFor(r)
 	k := s.docketOf(g)
 	d, acts := k.Value, kind("act", g.Vault)
 	view := docketView{Verdict: k.verdict(g.Name), Trouble: slices.Clone(d.Doubts), Outcome: s.latest(acts)}
@@ -74,6 +76,10 @@ func (s *Server) showDocket(w http.ResponseWriter, r *http.Request, g guarded) {
 		}
 		return c
 	})
+	hasBoth := len(d.Open) > 0 && len(d.Ended) > 0
+	if last := view.Outcome; hasBoth && last != nil && last.Result.Tone != bad {
+		view.Earlier, view.Outcome = last, nil
+	}
 	for _, m := range d.Ended[:min(len(d.Ended), endedRows)] {
 		text := say("ended_deletion")
 		if m.Kind == ledger.RequestCharter {
@@ -177,7 +183,7 @@ func (s *Server) decide(w http.ResponseWriter, r *http.Request, g guarded) {
 		}
 		done, err := g.Do(ctx, act, id)
 		for _, text := range done.Warnings {
-			t.log(text)
+			t.warn(text)
 		}
 		return actedOf(act, all[at], done), err
 	})
@@ -194,6 +200,7 @@ func actedOf(act overview.Act, m overview.Matter, done overview.Acted) concern {
 	case overview.Veto:
 		c.Text, c.Next = say("veto_done"), say("veto_done_next")
 	}
+	c.Text = c.Text.followedBy(say("done_request_of", "time", m.Asked))
 	switch {
 	case act == overview.Veto && m.Overridable:
 		c.Tone, c.Next = watch, say("veto_overridable")

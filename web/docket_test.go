@@ -247,3 +247,20 @@ func TestAGuardianIsToldOfAMoveOnlyForLostNodes(t *testing.T) {
 		t.Errorf("next: %v", row.Next)
 	}
 }
+
+func TestAVetoDoesNotStandAboveAnotherRequest(t *testing.T) {
+	first, second := deleteAll(), deleteAll()
+	second.ID = "5ec0d00000"
+	f := quiet(first)
+	m := guarding(t, f).serve()
+	m.until("guard/Shop/", "wants to")
+	m.ask("POST", m.url+"guard/Shop/", url.Values{"act": {"veto"}, "request": {first.ID}})
+	m.until("guard/Shop/", "You have vetoed")
+	f.mu.Lock()
+	f.d.Open, f.d.Ended = []overview.Matter{second}, []overview.Matter{first}
+	f.mu.Unlock()
+	m.ask("POST", m.url+"guard/Shop/check", nil)
+	if above, below, _ := strings.Cut(m.until("guard/Shop/", second.ID), "Earlier requests"); strings.Contains(above, "You have vetoed") || !strings.Contains(below, "You have vetoed") {
+		t.Error(above, below)
+	}
+}

@@ -52,9 +52,9 @@ func TestTheOverviewBacksUpAndRestores(t *testing.T) {
 		t.Errorf("without the right to read:\n%s", body)
 	}
 	m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n[jobs.photos]\npaths = ['/srv/photos']\n")
-	m.until("vault/shop/", `/vault/shop/jobs">Back up now<`)
+	m.until("vault/shop/", `name="job" value="nightly"><input type="hidden" name="job" value="photos"><button id="back-up"`)
 	m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n")
-	m.until("vault/shop/", `name="job" value="nightly" aria-disabled="false">Back up now<`)
+	m.until("vault/shop/", `name="job" value="nightly"><button id="back-up" class="chief" aria-disabled="false">Back up now<`)
 
 	address, form, key := m.url+"vault/shop/jobs", url.Values{"job": {"nightly"}}, taskKey{"job", "nightly"}
 	if answer, _ := m.ask("POST", address, form, "Sec-Fetch-Site", "cross-site"); answer.StatusCode != http.StatusForbidden || m.task(key) != nil {

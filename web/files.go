@@ -58,18 +58,62 @@ func (s *Server) entryOf(w http.ResponseWriter, r *http.Request, v *vaultState) 
 	case errors.Is(err, tree.ErrNotFound) || err == nil && e.Snapshot == nil && e.Path != tree.BucketsPath:
 		s.refuse(w, r, http.StatusNotFound, say("no_such_file"), nil)
 	case err != nil:
-		s.refuse(w, r, http.StatusBadGateway, say("files_unread"), err)
+		s.refuseUnread(w, r, v, err)
 	default:
 		return t, e, true
 	}
 	return nil, tree.Entry{}, false
 }
 
+// refuseUnread answers for data that cannot be read now. The error may be nil.
+func (s *Server) refuseUnread(w http.ResponseWriter, r *http.Request, v *vaultState, err error) {
+	n := notice{Text: say("files_unread"), Cause: causeOf(err)}
+	if store := s.askStore(v.name); store.HasFault() {
+		n.Next = sayPlan(store.Next())
+	}
+	p := vaultPage(v, "snapshots", "notice", n)
+	p.Status = http.StatusBadGateway
+	s.render(w, r, p)
+}
+
 func (s *Server) download(w http.ResponseWriter, r *http.Request, v *vaultState) {
-	if t, e, ok := s.entryOf(w, r, v); ok {
-		browse.Send(w, r, t, e)
+	t, e, ok := s.entryOf(w, r, v)
+	if !ok {
+		return
+	}
+	sent := &downloadWriter{ResponseWriter: w}
+	browse.Send(sent, r, t, e)
+	if sent.hasFailed {
+		w.Header().Del("Content-Disposition")
+		cause, _, _ := strings.Cut(sent.failure, "\n")
+		s.refuseUnread(w, r, v, errors.New(cause))
 	}
 }
+
+// downloadWriter holds back the plain text with which a download fails before its first byte.
+type downloadWriter struct {
+	http.ResponseWriter
+	hasFailed bool
+	failure   string
+}
+
+func (d *downloadWriter) WriteHeader(status int) {
+	d.hasFailed = status == http.StatusBadGateway
+	if !d.hasFailed {
+		d.ResponseWriter.WriteHeader(status)
+	}
+}
+
+func (d *downloadWriter) Write(p []byte) (int, error) {
+	if d.hasFailed {
+		d.failure += string(p)
+		return len(p), nil
+	}
+	return d.ResponseWriter.Write(p)
+}
+
+// Unwrap is for http.ResponseController.
+func (d *downloadWriter) Unwrap() http.ResponseWriter { return d.ResponseWriter }
 
 func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *vaultState) {
 	t, dir, ok := s.entryOf(w, r, v)
@@ -88,7 +132,7 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *vaultState
 		view.Files = []fileRow{v.fileRow(dir)}
 	default:
 		if err := v.addEntries(r, &view, t, dir); err != nil {
-			s.refuse(w, r, http.StatusBadGateway, say("files_unread"), err)
+			s.refuseUnread(w, r, v, err)
 			return
 		}
 	}
@@ -186,7 +230,7 @@ func (s *Server) showVersions(w http.ResponseWriter, r *http.Request, v *vaultSt
 	a := v.history.ask(s, question[overview.History]{at, checkEvery, func(ctx context.Context) (overview.History, error) { return v.History(ctx, at) }}, patience)
 	switch {
 	case a.Err != nil:
-		s.tell(w, r, v, notice{Text: say("files_unread"), Cause: causeOf(a.Err)})
+		s.tell(w, r, v, s.unreachable(v, say("files_unread"), a.Err))
 		return
 	case !a.Have:
 		s.tell(w, r, v, notice{Text: say("versions_loading"), Busy: true})

@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"holdfast/app/messages"
 )
 
 // standIn makes the program a script that notes its arguments and input, and then runs some commands.
@@ -78,7 +80,7 @@ func TestBadInputStartsNothing(t *testing.T) {
 		{stepOperators, "setup", "setup/operators", "Tick the operators", url.Values{"operator": {"not offered"}}},
 	} {
 		m := newMachine(t, nil).standIn("")
-		m.wizard.set(wizardState{Step: c.step, Plan: decoded[setupPlan](transcript{"plan": []byte(`{"new_vault":{}}`)}, "plan")})
+		m.wizard.set(wizardState{Step: c.step, Plan: &messages.SetupPlan{NewVault: &messages.NewVault{}}})
 		m.serve().ask("POST", m.url+c.to, c.form)
 		m.until(c.page, c.refuse)
 		if _, err := os.Stat(m.cfg.Program + ".args"); err == nil {

@@ -72,7 +72,7 @@ type frame struct {
 	Language  language.File
 	Languages []language.File
 	Side      []linkGroup
-	Warning   *concern // about all that the page shows
+	Warnings  []concern // about all that the page shows
 }
 
 // render sends a whole page, or an error. Foreign text in it can neither turn nor hide what stands around it.
@@ -81,7 +81,7 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, p page) {
 	if s.isAboutOwnDisks(r) {
 		v = v.alone
 	}
-	f := frame{page: p, Language: v.File, Side: s.sideBar(p.Place), Warning: s.newerElsewhere(p.Reads)}
+	f := frame{page: p, Language: v.File, Side: s.sideBar(p.Place), Warnings: s.elsewhere(r, p.Reads)}
 	for _, tag := range language.Tags(files) {
 		f.Languages = append(f.Languages, s.voices[tag].File)
 	}
@@ -178,8 +178,17 @@ func (s *Server) factsPage(v *vaultState, k knowledge, tab string, body any) pag
 	return p
 }
 
+// age says how old an answer about a vault is.
+func (a answer[T]) age(v *vaultState, now time.Time) *ageView {
+	view := ageOf(a.At, now, a.Have, a.Have && a.Err == nil && now.Sub(a.At).Abs() < currentFor)
+	view.Busy, view.CheckURL = a.Busy, v.url+"/check"
+	return view
+}
+
 func ageOf(at, now time.Time, have, current bool) *ageView {
 	switch {
+	case current && now.Sub(at) >= freshFor:
+		return &ageView{Text: say("age_current", "ago", say("ago", "span", now.Sub(at)))}
 	case current:
 		return &ageView{Text: say("age_current", "ago", ago(at, now))}
 	case have:
@@ -190,9 +199,9 @@ func ageOf(at, now time.Time, have, current bool) *ageView {
 
 // notice is the view model of a page that has only one thing to say.
 type notice struct {
-	Text  phrase
-	Cause string // in English
-	Busy  bool
+	Text, Next phrase
+	Cause      string // in English
+	Busy       bool
 }
 
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, text phrase, err error) {

@@ -85,12 +85,20 @@ func (s *Server) jobsOf(v *vaultState) jobsView {
 func (s *Server) jobViewOf(j jobs.State) jobView {
 	view := jobView{State: j, Mark: mark{still, say("job_" + string(j.Result()))}, Cause: cmp.Or(causeOf(j.Unread), j.Error), Task: s.task(taskKey{"job", j.Name})}
 	view.Log = jobs.OpenBook(s.cfg.Home.Dir).Log(j.Name)
+	if view.Task != nil && j.Started.After(view.Task.ended) && !view.Task.Running { // a later run has its own result
+		view.Task = nil
+	}
+	if view.Task != nil { // each job on that page shows its own failure
+		view.Task.Raised = slices.DeleteFunc(view.Task.Raised, func(c concern) bool { return c.Text.Key == "job_alarm_failed" })
+	}
 	view.Open = j.Open || view.Task != nil && view.Task.Running
 	switch {
 	case j.Alarm() != "":
 		view.Mark.Tone = bad
 	case view.Open:
 		view.Mark.Word = say("job_running")
+	case view.Task != nil && view.Task.Result.Tone != good:
+		view.Mark.Tone = view.Task.Result.Tone
 	case j.Result() == jobs.OK:
 		view.Mark.Tone = good
 	}
@@ -106,21 +114,30 @@ func (s *Server) showJobs(w http.ResponseWriter, r *http.Request, v *vaultState)
 	s.render(w, r, p)
 }
 
-func (s *Server) startJob(w http.ResponseWriter, r *http.Request, v *vaultState) {
-	all := s.jobsOf(v).Jobs
-	i := slices.IndexFunc(all, func(j jobView) bool { return j.Name == r.PostFormValue("job") })
-	if i < 0 {
+// startJobs runs the jobs that a form names, one after the other.
+func (s *Server) startJobs(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	_ = r.ParseForm() // a form that cannot be read names no job
+	named := slices.DeleteFunc(s.jobsOf(v).Jobs, func(j jobView) bool { return !slices.Contains(r.PostForm["job"], j.Name) })
+	if len(named) == 0 {
 		s.refuse(w, r, http.StatusNotFound, say("no_such_job"), nil)
 		return
 	}
-	j, t := all[i], &task{view: taskView{Title: say("job_run")}}
-	s.start(taskKey{"job", j.Name}, t, func(context.Context) concern {
-		defer v.changed()
-		if err := s.runProgram(t, "run", "--config="+cmp.Or(j.File, s.cfg.JobsFile), "--", j.Name); err != nil {
-			t.log(err.Error())
-			return concern{Tone: bad, Text: say("job_run_failed")}
-		}
-		return concern{Tone: good, Text: say("job_run_done")}
-	})
+	for _, j := range named {
+		t := &task{view: taskView{Title: say("job_run")}, vault: v}
+		s.start(taskKey{"job", j.Name}, t, func(ctx context.Context) concern { return s.runJob(ctx, t, j) })
+	}
 	http.Redirect(w, r, v.url+"/jobs", http.StatusSeeOther)
+}
+
+func (s *Server) runJob(ctx context.Context, t *task, j jobView) concern {
+	t.vault.backingUp.Lock()
+	defer t.vault.backingUp.Unlock()
+	if ctx.Err() != nil { // the server ends, and waits only for a job that has begun
+		return concern{}
+	}
+	defer t.vault.changed()
+	if heard, err := s.converse(t, "", "run", "--config="+cmp.Or(j.File, s.cfg.JobsFile), "--", j.Name); err != nil {
+		return failed(t, heard, say("job_run_failed"), err)
+	}
+	return concern{Tone: good, Text: say("job_run_done")}
 }

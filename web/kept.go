@@ -48,7 +48,7 @@ func (s *Server) keptView(wait time.Duration) keptView {
 	}
 	view.concern = concern{Tone: good, Text: say("kept_well"), Next: say("kept_well_next")}
 	for _, c := range a.Value.Concerns() { // the worst comes first
-		view.Also = append(view.Also, concern{Tone: toneOf(c), Text: say("as_is", "text", plainly(c.Subject)), Next: say("as_is", "text", wholeText(c.Next))})
+		view.Also = append(view.Also, rowOf(nil, c))
 		if c.NeedsPerson() && view.Tone == good {
 			view.concern, view.Mark = concern{Tone: toneOf(c), Text: say("kept_attention")}, mark{toneOf(c), say("mark_attention")}
 		}

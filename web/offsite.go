@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/internal/remedy"
 	"holdfast/offsite/remote"
@@ -31,10 +32,23 @@ func copyRows(f overview.Facts) (rows []concern) {
 			row.Text, row.Next = say("offsite_needs_kit", "address", c.Place(), "time", c.AsOf), phrase{}
 		case holdings.Incomplete:
 			row.Text, row.Next = say("offsite_incomplete", "address", c.Place()), phrase{}
-		case holdings.Harmed: // it has an alarm, at the latest when it is overdue
+		case holdings.Harmed: // see harmedCopyRows
 			continue
 		}
 		rows = append(rows, row)
+	}
+	return rows
+}
+
+// harmedCopyRows has the copies that cannot be relied on, and have no alarm of their own yet.
+func harmedCopyRows(v *vaultState, f overview.Facts) (rows []concern) {
+	for _, c := range f.Copies {
+		hasAlarm := slices.ContainsFunc(f.Concerns, func(one overview.Concern) bool { return one.Key == c.ID && one.NeedsPerson() })
+		if c.Cover() == holdings.Harmed && !hasAlarm {
+			rows = append(rows, concern{
+				Tone: watch, Text: say("offsite_alarm_gone", "address", c.Place()), Next: say("offsite_alarm_next"), Buttons: []link{v.button("offsite-run")},
+			})
+		}
 	}
 	return rows
 }
@@ -66,7 +80,10 @@ func offsiteRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concer
 	case plan.Has(health.VerifyCopy), c.Kind == health.OffsiteHarmed: // recalled facts have no plan
 		row.Next, row.Buttons = say("offsite_verify_next"), []link{v.button("offsite-verify", "copy", c.Key)}
 	case c.Kind == health.OffsiteFailing && f.Copies[i].Harmed:
-		row.Text, row.Next, row.Buttons = say("offsite_alarm_gone", "address", address), say("as_is", "text", wholeText(c.Next)), nil
+		row.Text, row.Buttons = say("offsite_alarm_gone", "address", address), []link{v.button("offsite")}
+		row = withPlan(v, row, plan)
+	case c.Kind != health.OffsiteRefused && len(plan) > 0 && plan[0].Kind != "":
+		row = withPlan(v, row, plan)
 	}
 	return []concern{row}
 }
@@ -96,11 +113,6 @@ func offsiteForm(*order) form {
 	}}
 }
 
-// addedCopy has the field of offsite_added that the page shows.
-type addedCopy struct {
-	KitLines []string `json:"kit_lines"`
-}
-
 // addOffsite gives the command the key on its standard input.
 func addOffsite(_ context.Context, o *order) (report, error) {
 	args, key := append([]string{"offsite", "add", "--yes"}, o.flags("name")...), ""
@@ -111,12 +123,12 @@ func addOffsite(_ context.Context, o *order) (report, error) {
 	if o.get("no-locks") != "" {
 		args = append(args, "--no-locks")
 	}
-	heard, err := o.converseIn(o.vaultName(), o.task, key, append(args, "--", o.get("address")))
+	heard, err := o.converseIn(o.vaultName(), o.task, key, append(args, "--", typedPlace(o.get("address"))))
 	if err != nil {
 		return o.failed(heard, err)
 	}
 	r := report{concern: concern{Tone: good, Text: say("offsite_added"), Next: say("offsite_added_next")}}
-	if m := decoded[addedCopy](heard, "offsite_added"); m != nil {
+	if m := decoded[messages.OffsiteAdded](heard); m != nil {
 		r.Lines = []copyLine{{say("offsite_for_kit"), strings.Join(m.KitLines, "\n")}}
 	}
 	return r, nil

@@ -44,13 +44,14 @@ type overviewView struct {
 	Buckets   string // their URL
 }
 
-// everyday is the two buttons on top.
+// everyday is the buttons on top.
 type everyday struct {
-	Jobs      string // the URL of their page; empty if this machine has none
-	OnlyJob   string // that the button runs; with several, it leads to their page
+	URL       string   // of the jobs' page
+	Jobs      []string // that the button runs
 	IsRunning bool
-	NoJob     phrase // how to make one; zero if there is one, or if a concern says why there is none
+	NoJob     phrase // how to make one; zero if there is one, or if a button or a concern leads there
 	Restore   string // empty if this machine may not read
+	More      []link
 }
 
 type eventView struct {
@@ -80,12 +81,13 @@ type drillView struct {
 }
 
 func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	v.facts.renewFor(r)
 	k, now := s.know(v), s.now()
 	names, _ := s.names() // inVault has read them
 	view := overviewView{Verdict: s.verdictOf(v, k), Facts: k, Several: len(names) > 1, Name: v.name, Blind: k.Rights == ledger.Append, Growth: chartOf(k.Growth)}
 	view.Everyday, view.Seen = s.everydayOf(v, k), []link{v.button("seen")}
 	view.News = pageOf(r, "news", newsRows, k.News.Events, func(e overview.Event) eventView {
-		return eventView{e.Time, say("as_is", "text", wholeText(e.Text))}
+		return eventView{e.Time, sayNews(e.Kind, e.Text)}
 	})
 	view.Operators = operatorViews(k, r.URL.Query()["lose"])
 	view.Disks, view.Room = diskViews(k.Space, now), roomText(k.Room)
@@ -106,20 +108,29 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 	s.render(w, r, s.factsPage(v, k, "overview", view))
 }
 
-func (s *Server) everydayOf(v *vaultState, k knowledge) (e everyday) {
+func (s *Server) everydayOf(v *vaultState, k knowledge) everyday {
+	e, all := everyday{URL: v.tabURL("jobs")}, s.jobsOf(v)
+	for _, j := range all.Jobs {
+		if j.Edits != nil || j.File != s.cfg.JobsFile { // one that has left the file cannot be run, and has no edits
+			e.Jobs, e.IsRunning = append(e.Jobs, j.Name), e.IsRunning || j.Open
+		}
+	}
 	if k.Rights != ledger.Append {
 		e.Restore = v.tabURL("snapshots")
 	}
-	// A job that has left the file cannot be run, and has no edits.
-	all := s.jobsOf(v)
-	runnable := slices.DeleteFunc(all.Jobs, func(j jobView) bool { return j.Edits == nil && j.File == s.cfg.JobsFile })
-	if len(runnable) > 0 {
-		e.Jobs = v.tabURL("jobs")
-	} else if all.Unread.Key == "" && !health.Has(k.Concerns, health.NotResumed) {
+	switch {
+	case k.Rights == ledger.Read:
+		e.More = []link{v.button("resume")}
+	case len(e.Jobs) == 0 && all.Unread.Key == "" && !health.Has(k.Concerns, health.NotResumed):
 		e.NoJob = say("no_job_yet")
 	}
-	if len(runnable) == 1 {
-		e.OnlyJob, e.IsRunning = runnable[0].Name, runnable[0].Open
+	if k.Rights == ledger.Full && len(k.Copies) > 0 {
+		e.More = append(e.More, link{URL: v.doURL("offsite"), Text: say("offsite_another")})
+	} else if k.Rights == ledger.Full && !health.Has(k.Concerns, health.OneMachine) { // that note has the button
+		e.More = append(e.More, v.button("offsite"))
+	}
+	if len(s.storeOf(v, k.Facts).Folders) > 0 && !s.store.rests() {
+		e.More = append(e.More, s.button("unplug"))
 	}
 	return e
 }

@@ -3,6 +3,7 @@ package web
 import (
 	"path/filepath"
 
+	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/store/seats"
 	"holdfast/vault/status"
@@ -97,14 +98,9 @@ func (s *Server) hasStore() bool {
 	return err == nil
 }
 
-// handedOver has the field of the message handover that the page shows.
-type handedOver struct {
-	Addresses []string `json:"addresses"`
-}
-
 // withHandover adds the addresses that the kit needs after a seat has gone to another operator.
 func withHandover(r report, heard transcript) report {
-	if m := decoded[handedOver](heard, "handover"); m != nil {
+	if m := decoded[messages.Handover](heard); m != nil {
 		r.Points = []phrase{say("seat_moving_next"), say("handover_kit")}
 		for _, address := range m.Addresses {
 			r.Lines = append(r.Lines, copyLine{Text: "bootstrap: " + address})

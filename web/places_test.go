@@ -66,7 +66,7 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
 		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),
 		"--offsite /usb`. No repair":    sayPlan(situation.Store{}.Plan(lost)),
-		"look: holdfast status":         sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
+		"Look: `holdfast status`":       sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
 	} {
 		if text := english.text(got); !strings.Contains(text, want) {
 			t.Errorf("%q lacks %q", text, want)

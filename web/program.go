@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"os"
@@ -9,19 +10,16 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/vault/local"
 )
 
 // longLine is how much of a line of output is kept.
 const longLine = 64 << 10
 
-// runProgram runs this program with --json, and shows its progress and messages in a task. The arguments must
+// execute runs this program with --json, and shows its progress and messages in a task. The arguments must
 // hold no secret: other users can read them. It sends no signal: Ctrl-C reaches the child from the terminal,
 // and a second signal would end a job before its after hook.
-func (s *Server) runProgram(t *task, args ...string) error {
-	return s.execute("", "", &output{task: t}, &output{task: t}, args)
-}
-
 func (s *Server) execute(vault, input string, out, errs *output, args []string) error {
 	c := exec.Command(s.cfg.Program, append([]string{"--json"}, args...)...)
 	c.Env = append(os.Environ(), local.EnvHome+"="+s.cfg.Home.Dir, local.EnvCache+"="+s.cfg.Home.Cache,
@@ -30,12 +28,14 @@ func (s *Server) execute(vault, input string, out, errs *output, args []string) 
 		c.Stdin = strings.NewReader(input)
 	}
 	c.Stdout, c.Stderr, c.WaitDelay = out, errs, time.Second // a service that a hook has started may keep the pipes
+	out.task.change(func(v *taskView) { v.failure = "" })
 	err := c.Run()
 	out.flush()
 	errs.flush()
-	if errors.Is(err, exec.ErrWaitDelay) {
+	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		return nil
 	}
+	out.task.change(func(v *taskView) { v.failure = cmp.Or(v.failure, plainly(err.Error())) })
 	return err
 }
 
@@ -57,22 +57,10 @@ func (o *output) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// message has the fields of docs/reference/json.md that a task shows.
-type message struct {
-	Type     string `json:"message_type"`
-	Message  string `json:"message"`
-	Done     int64  `json:"bytes_done"`
-	Restored int64  `json:"bytes_restored"`
-	Total    int64  `json:"total_bytes"`
-	Error    struct {
-		Hint string `json:"hint"`
-	} `json:"error"`
-}
-
 func (o *output) flush() {
 	line := bytes.TrimRight(o.line, "\r\n")
 	o.line = nil
-	var m message
+	var m messages.Head
 	foreign := json.Unmarshal(line, &m) != nil || m.Type == ""
 	if !foreign && o.heard != nil && (len(o.heard) < mostTypes || o.heard[m.Type] != nil) {
 		o.heard[m.Type] = line
@@ -84,11 +72,26 @@ func (o *output) flush() {
 	case len(line) == 0:
 	case foreign: // from a hook
 		o.task.log(string(line))
-	case m.Type == "status":
-		o.task.change(func(v *taskView) { v.Done, v.Total = m.Done+m.Restored, m.Total })
-	case m.Message != "":
-		if o.task.log(m.Message); m.Error.Hint != "" {
-			o.task.log(m.Error.Hint)
-		}
+	default:
+		o.task.hear(m, transcript{m.Type: line})
+	}
+}
+
+// hear shows one message of a command as the terminal would.
+func (t *task) hear(head messages.Head, one transcript) {
+	if m := decoded[messages.RestoreStatus](one); m != nil {
+		t.change(func(v *taskView) { v.Done, v.Total = m.BytesDone+m.BytesRestored, m.TotalBytes })
+	} else if m := decoded[messages.Warning](one); m != nil {
+		t.warn(m.Message)
+	} else if m := decoded[messages.Unread](one); m != nil {
+		t.warn(m.Text + ": " + m.Error.Message)
+	} else if m := decoded[messages.NextStep](one); m != nil {
+		t.change(func(v *taskView) { v.steps = append(v.steps, *m) })
+	} else if m := decoded[messages.Failure](one); m != nil {
+		t.log(m.Message)
+		t.log(m.Error.Hint)
+		t.change(func(v *taskView) { v.failure = plainly(m.Message) })
+	} else {
+		t.log(head.Message)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"sync"
 
 	"holdfast/app/invite"
+	"holdfast/app/messages"
 	"holdfast/internal/fan"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
@@ -105,7 +107,7 @@ func (s *Server) addHelper(w http.ResponseWriter, r *http.Request) {
 
 // recoverByKit gives the words to the command on its standard input.
 func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
-	target, kit, file, place := field(r, "target"), r.PostFormValue("kit"), strings.Trim(field(r, "file"), `"`), field(r, "place")
+	target, kit, file, place := typedPlace(field(r, "target")), r.PostFormValue("kit"), typedPlace(field(r, "file")), typedPlace(field(r, "place"))
 	disks := pathsIn(r.PostFormValue("disks"))
 	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
 		args := []string{"--phrase-file=-"}
@@ -141,7 +143,7 @@ func isAddressLine(text string) bool {
 
 // recoverByGuardians gives the lines to the command in private files.
 func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
-	target := field(r, "target")
+	target := typedPlace(field(r, "target"))
 	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
 		dir, err := linkguard.MkdirTemp("", "holdfast-lines-")
 		if err != nil {
@@ -163,23 +165,24 @@ func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// recoveredMessage has the field of the message recover that the page shows.
-type recoveredMessage struct {
-	Answers   int    `json:"answers"`
-	Members   int    `json:"members"`
-	Freshness string `json:"freshness"`
-}
-
 func (s *Server) recoverInto(t *task, target, input string, args []string) concern {
 	if !filepath.IsAbs(target) {
 		return concern{Tone: bad, Text: say("restore_relative")}
 	}
 	heard, err := s.converse(t, input, append([]string{"recover", "--target=" + target}, args...)...)
-	found := decoded[recoveredMessage](heard, "recover")
+	found := decodedLike(heard, messages.Claimed{Type: "recover"})
+	choice := decoded[messages.LossChoice](heard)
+	if found != nil {
+		s.store.hold()
+		t.change(func(v *taskView) { v.Commands = commandsOf(v.steps) })
+	}
 	switch code := heard.exitName(); {
 	case found == nil:
 		return failed(t, heard, say("recover_failed"), err)
+	case choice != nil:
+		return afterLoss(s.vault(found.Name), target, choice)
 	case code == "E_SOURCE_UNREAD":
+		t.change(func(v *taskView) { v.Unfolded = true })
 		return concern{Tone: watch, Text: say("recover_partly", "target", target), Next: say("recover_partly_next")}
 	case code == "E_DATA_LOST":
 		t.change(func(v *taskView) { v.Unfolded = true }) // the hint names the copies
@@ -200,5 +203,38 @@ func (s *Server) recoverInto(t *task, target, input string, args []string) conce
 	if v != nil && found.Answers < ledger.Quorum(found.Members) && !s.isAlone(v) {
 		done.Tone, done.Next, done.Buttons = watch, say("recover_no_quorum"), []link{{URL: v.url, Text: say("tab_overview")}}
 	}
-	return done
+	return withOtherKinds(t, s.vault(found.Name), done, found)
+}
+
+// afterLoss leads to the last backups before a sudden loss, which a recovery has met.
+func afterLoss(v *vaultState, target string, choice *messages.LossChoice) concern {
+	c := concern{Tone: bad, Text: say("recover_after_loss", "target", target), Next: say("sudden_gone")}
+	for _, id := range choice.Before {
+		back := v.url + "/restore?" + url.Values{"snapshot": {id}, "path": {"/"}}.Encode()
+		c.Next, c.Buttons = say("recover_before_loss"), append(c.Buttons, link{URL: back, Text: say("recover_snapshot", "id", short(id))})
+	}
+	c.Buttons = append(c.Buttons, link{URL: v.url + "/", Text: say("setup_show")})
+	return c
+}
+
+// withOtherKinds says what a vault holds besides the files that were recovered.
+func withOtherKinds(t *task, v *vaultState, c concern, found *messages.Claimed) concern {
+	for _, line := range found.Kinds.Omissions() {
+		t.warn(line)
+	}
+	if len(found.Buckets) > 0 {
+		c.Tone, c.Next = watch, say("recover_buckets", "names", found.Buckets).followedBy(c.Next)
+		c.Buttons = append([]link{{URL: v.bucketsURL(), Text: say("buckets_browse")}}, c.Buttons...)
+	}
+	return c
+}
+
+// commandsOf returns the steps after a recovery for which the page has no button.
+func commandsOf(steps []messages.NextStep) (all []copyLine) {
+	for _, step := range steps {
+		if step.Kind == "put_back" || step.Kind == "load_dump" {
+			all = append(all, copyLine{gloss("step_"+step.Kind, step.Text), step.Command})
+		}
+	}
+	return all
 }

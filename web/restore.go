@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"holdfast/health/situation"
@@ -49,8 +48,11 @@ func (s *Server) restoreEntry(w http.ResponseWriter, r *http.Request, v *vaultSt
 }
 
 func (s *Server) renderRestore(w http.ResponseWriter, r *http.Request, v *vaultState, view restoreView) {
+	if view.In != nil && view.Task != nil && !view.Task.Running { // that result belongs to another form
+		view.Task = nil
+	}
 	p := vaultPage(v, "snapshots", "restore", view)
-	if view.Task != nil && view.Task.Running {
+	if view.Task != nil {
 		p.Live = liveQuick
 	}
 	s.render(w, r, p)
@@ -62,7 +64,7 @@ func (s *Server) startRestore(w http.ResponseWriter, r *http.Request, v *vaultSt
 		return
 	}
 	key := taskKey{"restore", v.name}
-	view := restoreView{In: new(v.snapshotRow(e.Snapshot)), Path: e.Path, Target: strings.TrimSpace(r.PostFormValue("target")), Task: s.task(key)}
+	view := restoreView{In: new(v.snapshotRow(e.Snapshot)), Path: e.Path, Target: typedPlace(r.PostFormValue("target")), Task: s.task(key)}
 	_, absent := os.Lstat(view.Target)
 	switch {
 	case !filepath.IsAbs(view.Target):
@@ -86,12 +88,12 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 	}
 	return s.start(key, t, func(ctx context.Context) concern {
 		verdict, err := v.Restore(ctx, overview.Restoring{
-			Snapshot: e.Snapshot.ID(), Bucket: e.Snapshot.Bucket, Path: e.Path, Target: target, Counters: counters,
-			Failed: func(path string, err error) { t.log(foreign(path) + ": " + causeOf(err)) },
+			Snapshot: e.Snapshot.ID(), Bucket: e.Snapshot.Bucket, Path: e.Path, Target: target, Counters: counters, Warn: t.warn,
+			Failed: func(path string, err error) { t.warn(foreign(path) + ": " + causeOf(err)) },
 		})
 		store := situation.OfProfile(s.cfg.Home, v.name)
 		if err != nil {
-			t.log(causeIn(store, err))
+			t.warn(causeIn(store, err))
 			return concern{Tone: bad, Text: say("restore_failed"), Next: restoreCause(store, err)}
 		}
 		if verdict == restore.Lost {
@@ -116,6 +118,8 @@ func restoreCause(store situation.Store, err error) phrase {
 		return say("exit_no_right")
 	case denial.In(err) && !store.Alone:
 		return say("next_refused")
+	case store.HasFault():
+		return sayPlan(store.Next())
 	case isUnreached, denial.In(err): // a store refuses while its disks are missing
 		return say("error_network")
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):

@@ -34,6 +34,9 @@ type Config struct {
 	Vault    string // the name of the one that is shown first; may be empty
 
 	News overview.NewsReader // may be nil
+
+	// HoldStore starts this machine's store, and keeps it running until release is called. It may be nil.
+	HoldStore func() (release func())
 }
 
 // library is a vault as the pages use it: see overview.Vault.
@@ -60,6 +63,7 @@ type Server struct {
 	invited  slot[[]invite.Invitation]
 	kept     slot[friend.Survey]
 	leaving  slot[leaving.Progress]
+	store    storeHold
 	wizard   wizard
 	recovery recovery
 	actions  []action
@@ -94,7 +98,7 @@ func New(cfg Config) (*Server, error) {
 	store := guardian.StoreIn(cfg.Home.Dir)
 	s := &Server{
 		cfg: cfg, secret: strings.ToLower(rand.Text()), vaults: map[string]*vaultState{}, tasks: map[taskKey]*task{},
-		attempts: map[taskKey]attempt{}, actions: actions(),
+		attempts: map[taskKey]attempt{}, actions: actions(), store: storeHold{take: cfg.HoldStore},
 
 		now: wallClock, askLeaving: cfg.lookAtLeaving,
 		names: cfg.Home.Names, askNode: node.Ask,
@@ -134,6 +138,8 @@ func (s *Server) URL(l net.Listener) string { return "http://" + l.Addr().String
 
 // Serve answers until ctx ends. It then stops restores, and waits for the jobs that it has started.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
+	s.store.hold()
+	defer s.store.letGo()
 	defer s.close()
 	return webpage.Serve(ctx, l, s.guard(s.routes()))
 }
@@ -168,7 +174,7 @@ func (s *Server) routes() http.Handler {
 	handle("GET", "/vault/{vault}/restore", s.inVault(s.showRestore))
 	handle("POST", "/vault/{vault}/restore", s.inVault(s.startRestore))
 	handle("GET", "/vault/{vault}/jobs", s.inVault(s.showJobs))
-	handle("POST", "/vault/{vault}/jobs", s.inVault(s.startJob))
+	handle("POST", "/vault/{vault}/jobs", s.inVault(s.startJobs))
 	handle("GET", "/vault/{vault}/buckets", s.inVault(s.showBuckets))
 	handle("GET", "/vault/{vault}/changes", s.inVault(s.showChanges))
 	handle("GET", "/vault/{vault}/deletions", s.inVault(s.showDeletions))

@@ -3,12 +3,12 @@ package web
 import (
 	"context"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/p2p/network/invitation"
 	"holdfast/p2p/network/pass"
@@ -40,8 +40,8 @@ type wizardState struct {
 	Step       setupStep           // empty at first
 	Invitation *invitation.Network // that is read, and not redeemed yet
 	Answers    answers
-	Plan       *setupPlan
-	End        *setupEnd
+	Plan       *messages.SetupPlan
+	End        *messages.SetupEnd
 	line       string
 	browsed    string // the folder that is listed
 }
@@ -174,6 +174,7 @@ func (s *Server) joinNetwork(w http.ResponseWriter, r *http.Request) {
 
 // join redeems an invitation. Only an operator offers space, in GB, and listens.
 func (s *Server) join(t *task, line string, operator bool, offer, listen string) concern {
+	defer s.node.expire()
 	args := []string{"network", "join", "-", "--dir=" + s.cfg.NodeDir}
 	if operator {
 		if args = append(args, "--offer="+offer+"GB"); listen != "" {
@@ -181,24 +182,16 @@ func (s *Server) join(t *task, line string, operator bool, offer, listen string)
 		}
 	}
 	heard, err := s.converse(t, line, args...)
-	joined := decoded[joinedMessage](heard, "network_joined")
+	joined := decodedLike(heard, messages.Entered{Type: "network_joined"})
 	switch {
 	case joined == nil:
 		return failed(t, heard, say("join_failed"), err)
 	case err != nil:
 		return failed(t, heard, say("join_not_started"), err)
-	case joined.Node.Reach == "shut":
+	case joined.Node != nil && joined.Node.Reach == "shut":
 		return concern{Tone: watch, Text: say("join_done", "network", joined.Network), Next: say("join_shut")}
 	}
 	return concern{Tone: good, Text: say("join_done", "network", joined.Network)}
-}
-
-// joinedMessage has the fields of network_joined that the page shows.
-type joinedMessage struct {
-	Network string `json:"network"`
-	Node    struct {
-		Reach string `json:"reach"`
-	} `json:"node"`
 }
 
 func field(r *http.Request, name string) string { return strings.TrimSpace(r.PostFormValue(name)) }
@@ -206,7 +199,7 @@ func field(r *http.Request, name string) string { return strings.TrimSpace(r.Pos
 // plan has setup check some answers, and keeps them if it has a plan for them. That may say that operators are too few.
 func (s *Server) plan(t *task, z *wizardState, a answers, next setupStep) concern {
 	heard, err := s.converse(t, "", a.args("--dry-run", "--config="+s.cfg.JobsFile)...)
-	p := decoded[setupPlan](heard, "setup_plan")
+	p := decoded[messages.SetupPlan](heard)
 	if p == nil || err != nil && (p.NewVault == nil || p.NewVault.Enough) {
 		return failed(t, heard, say("plan_failed"), err)
 	}
@@ -214,33 +207,6 @@ func (s *Server) plan(t *task, z *wizardState, a answers, next setupStep) concer
 		z.Step = stepReview
 	}
 	return concern{}
-}
-
-// linesOf returns the lines that are not empty. Explorer copies a path with quotes.
-func linesOf(text string) (all []string) {
-	for line := range strings.Lines(text) {
-		if line = strings.Trim(strings.TrimSpace(line), `"`); line != "" {
-			all = append(all, line)
-		}
-	}
-	return all
-}
-
-// pathsIn is linesOf for paths and patterns, which may begin with ~ as in a shell.
-func pathsIn(text string) []string {
-	all := linesOf(text)
-	for i, line := range all {
-		all[i] = withHome(line)
-	}
-	return all
-}
-
-func withHome(path string) string {
-	rest, ok := strings.CutPrefix(path, "~")
-	if home, err := os.UserHomeDir(); ok && err == nil && (rest == "" || os.IsPathSeparator(rest[0])) {
-		return filepath.Join(home, rest)
-	}
-	return path
 }
 
 func (s *Server) chooseFolders(w http.ResponseWriter, r *http.Request) {
@@ -293,7 +259,7 @@ func (s *Server) chooseOperators(w http.ResponseWriter, r *http.Request) {
 	a := answers{
 		Threshold: field(r, "threshold"), Few: field(r, "few") != "", Hour: field(r, "hour"),
 		Monthly: field(r, "keep-monthly"), Yearly: field(r, "keep-yearly"),
-		Mail: field(r, "mail"), SMTP: field(r, "smtp"), SMTPUser: field(r, "smtp-user"), PasswordFile: field(r, "password-file"),
+		Mail: field(r, "mail"), SMTP: field(r, "smtp"), SMTPUser: field(r, "smtp-user"), PasswordFile: typedPlace(field(r, "password-file")),
 	}
 	form := r.PostForm
 	s.inStep(w, r, stepOperators, say("plan_working"), func(_ context.Context, t *task, z *wizardState) (concern, error) {
@@ -308,7 +274,7 @@ func (s *Server) chooseOperators(w http.ResponseWriter, r *http.Request) {
 			return refusal(say("operators_unconfirmed"))
 		}
 		for _, one := range z.Plan.NewVault.Times {
-			a.Times = append(a.Times, waitingTime{Flag: one.Flag, Value: form.Get(one.Flag) + "d"})
+			a.Times = append(a.Times, messages.WaitingTime{Flag: one.Flag, Value: form.Get(one.Flag) + "d"})
 		}
 		return s.plan(t, z, a, stepReview), nil
 	})
@@ -324,14 +290,14 @@ func (s *Server) runSetup(w http.ResponseWriter, r *http.Request) {
 		z.Step, z.End = stepRun, nil
 		s.wizard.set(*z)
 		heard, err := s.converse(t, "", z.Answers.args("--config="+s.cfg.JobsFile, "--language="+tag)...)
-		if z.End = decoded[setupEnd](heard, "setup"); z.End != nil {
+		if z.End = decoded[messages.SetupEnd](heard); z.End != nil {
 			s.vault(z.End.Name).changed()
 		}
 		return setupResult(t, heard, z.End, err), nil
 	})
 }
 
-func setupResult(t *task, heard transcript, end *setupEnd, err error) concern {
+func setupResult(t *task, heard transcript, end *messages.SetupEnd, err error) concern {
 	switch {
 	case end == nil:
 		return failed(t, heard, say("setup_failed"), err)

@@ -1,12 +1,11 @@
 package web
 
 import (
-	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
 
-	"holdfast/vault/deletion/longpast"
+	"holdfast/app/messages"
 )
 
 // defaultHour is when the page proposes to back up.
@@ -21,7 +20,7 @@ type answers struct {
 	Threshold string
 	Operators []string // keys
 	Few       bool
-	Times     []waitingTime
+	Times     []messages.WaitingTime
 	Hour      string // of the daily backup; empty for no schedule
 
 	Monthly, Yearly string // the counts of the long past; empty for the defaults
@@ -75,69 +74,10 @@ func (a answers) args(more ...string) []string {
 // listItem quotes the value of a flag that is a list with commas.
 func listItem(value string) string { return `"` + strings.ReplaceAll(value, `"`, `""`) + `"` }
 
-// setupPlan has the fields of setup_plan that the page shows: see docs/reference/json.md.
-type setupPlan struct {
-	Name     string    `json:"name"`
-	Paths    []string  `json:"paths"`
-	NewVault *newVault `json:"new_vault"`
-}
+// daysOf is a waiting time as the page asks for it.
+func daysOf(t messages.WaitingTime) string { return strconv.FormatInt(t.Seconds/86400, 10) }
 
-type newVault struct {
-	Operators []struct {
-		Name        string `json:"name"`
-		Key         string `json:"key"`
-		Fingerprint string `json:"fingerprint"`
-		InvitedBy   string `json:"invited_by"`
-		Own         bool   `json:"own"`
-		Chosen      bool   `json:"chosen"`
-		Obstacle    string `json:"obstacle"`
-		Why         string `json:"why"`
-	} `json:"operators"`
-	Enough      bool          `json:"enough"`
-	Warning     string        `json:"warning"`
-	MayBeLost   int           `json:"may_be_lost"`
-	MayBeDown   int           `json:"may_be_down"`
-	Relay       string        `json:"only_relay"`
-	Replaceable int           `json:"replaceable"`
-	Threshold   int           `json:"threshold"`
-	Times       []waitingTime `json:"times"`
-	LongPast    longpast.Rule `json:"long_past"`
-	Guardians   []struct {
-		Name string `json:"name"`
-	} `json:"guardians"`
-}
-
-type waitingTime struct {
-	Flag    string `json:"flag"`
-	Value   string `json:"value"`
-	Seconds int64  `json:"seconds"`
-}
-
-// Days is the time as the page asks for it.
-func (t waitingTime) Days() string { return strconv.FormatInt(t.Seconds/86400, 10) }
-
-// Meaning says what the time does.
-func (t waitingTime) Meaning() phrase { return say("time_" + strings.ReplaceAll(t.Flag, "-", "_")) }
-
-// setupEnd has the fields of the message setup that the page shows.
-type setupEnd struct {
-	Name     string `json:"name"`
-	Complete bool   `json:"complete"`
-	Saved    bool   `json:"saved"`
-	Todo     []todo `json:"todo"`
-}
-
-type todo struct {
-	Kind    string   `json:"kind"`
-	Message string   `json:"message"`
-	Items   []string `json:"items"`
-}
-
-// decoded returns the last message of a type that a command has printed; nil if there is none.
-func decoded[T any](heard transcript, messageType string) *T {
-	var message T
-	if json.Unmarshal(heard[messageType], &message) != nil {
-		return nil
-	}
-	return &message
+// purposeOf says what a waiting time does.
+func purposeOf(t messages.WaitingTime) phrase {
+	return say("time_" + strings.ReplaceAll(t.Flag, "-", "_"))
 }

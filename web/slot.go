@@ -2,19 +2,22 @@ package web
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"time"
 )
 
 const (
 	patience  = 400 * time.Millisecond // how long a page waits for a first answer
+	freshFor  = 5 * time.Second        // a page that is opened or reloaded asks again for anything older
 	workLimit = 30 * time.Minute       // for any question
 )
 
 // answer is what is known of a question now.
 type answer[T any] struct {
-	Value    T    // the last good one
-	Have     bool // there is one
+	Value    T         // the last good one
+	Have     bool      // there is one
+	At       time.Time // when the work on that one began
 	Err      error
 	Busy     bool
 	Outdated bool // an action has ended since the work on it began
@@ -43,6 +46,7 @@ type slot[T any] struct {
 	known   answer[T]
 	ended   time.Time
 	expired bool
+	wanted  bool          // a person has opened a page since the last answer
 	done    chan struct{} // of the newest work
 	stop    context.CancelFunc
 }
@@ -57,6 +61,10 @@ func (l *slot[T]) ask(s *Server, q question[T], wait time.Duration) answer[T] {
 		l.key, l.known, l.expired = q.key, answer[T]{}, true
 	}
 	age := s.now().Sub(l.ended)
+	if l.wanted {
+		q.every = min(q.every, freshFor)
+	}
+	l.wanted = false
 	due := l.expired || age >= q.every || age < 0
 	if due && !l.known.Busy {
 		l.start(s, q)
@@ -89,6 +97,7 @@ func (l *slot[T]) start(s *Server, q question[T]) {
 		defer close(done)
 		defer stop()
 		defer context.AfterFunc(serving, stop)()
+		begun := s.now()
 		value, err := q.work(ctx)
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -97,7 +106,7 @@ func (l *slot[T]) start(s *Server, q question[T]) {
 		}
 		l.known.Outdated = l.expired
 		if l.ended, l.known.Err, l.known.Busy = s.now(), err, false; err == nil {
-			l.known.Value, l.known.Have = value, true
+			l.known.Value, l.known.Have, l.known.At = value, true, begun
 		}
 		return nil
 	})
@@ -109,6 +118,13 @@ func (l *slot[T]) expire() {
 	defer l.mu.Unlock()
 	l.expired = true
 	l.known.Outdated = true
+}
+
+// renewFor makes the next ask work again if a person has just opened the page, and the answer is not fresh.
+func (l *slot[T]) renewFor(r *http.Request) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.wanted = l.wanted || r.Header.Get("Sec-Fetch-Mode") == "navigate"
 }
 
 func (l *slot[T]) peek() answer[T] {

@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
+	"holdfast/health/situation"
 	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/oldvault"
@@ -68,21 +70,56 @@ func (v *vaultState) snapshotRow(s *catalog.Snapshot) snapshotRow {
 	return row
 }
 
-// newerElsewhere leads to the new vault of an unfinished move, to which jobs may have written. It is nil without one.
-func (s *Server) newerElsewhere(name string) *concern {
+// elsewhere leads to the vaults that a move connects with one, and that may have snapshots which it lacks.
+func (s *Server) elsewhere(r *http.Request, name string) (all []concern) {
 	if name == "" {
 		return nil
 	}
 	p, _ := s.cfg.Home.Load(name) // without a profile, no move has its vault
-	m, found := oldvault.Unfinished(s.cfg.Home, p.Vault)
-	if !found {
-		return nil
+	if m, found := oldvault.Unfinished(s.cfg.Home, p.Vault); found {
+		next := say("newer_in_new_vault", "name", m.NewName)
+		all = append(all, concern{Tone: watch, Text: say("move_unfinished"), Next: next, URL: sameIn(s.vault(m.NewName), r)})
 	}
-	return &concern{Tone: watch, Text: say("move_unfinished"), Next: say("newer_in_new_vault", "name", m.NewName), URL: s.vault(m.NewName).tabURL("snapshots")}
+	for _, old := range s.know(s.vault(name)).OldVaults {
+		all = append(all, concern{Tone: watch, Text: say("older_in_old_vault", "name", old), URL: sameIn(s.vault(old), r)})
+	}
+	return all
+}
+
+// sameIn returns the address of a request's search or versions in another vault, or else that of its snapshots.
+func sameIn(v *vaultState, r *http.Request) string {
+	switch q := r.URL.Query(); {
+	case q.Get("q") != "":
+		return v.url + "/files?" + url.Values{"q": {q.Get("q")}}.Encode()
+	case strings.HasSuffix(r.URL.Path, "/versions"):
+		return v.url + "/versions?" + url.Values{"path": {q.Get("path")}}.Encode()
+	}
+	return v.tabURL("snapshots")
+}
+
+// unreachable says why a vault cannot be read, with the step that the overview names.
+func (s *Server) unreachable(v *vaultState, text phrase, err error) notice {
+	store := s.askStore(v.name)
+	return notice{Text: text, Next: nextForUnchecked(store, err), Cause: causeIn(store, err)}
+}
+
+// hasNoDisk reports whether all disks of a vault are away, so that asking it would only take long.
+func (s *Server) hasNoDisk(v *vaultState) bool {
+	store := s.askStore(v.name)
+	hasSound := slices.ContainsFunc(store.Folders, func(f situation.Folder) bool { return f.Fault != situation.Missing })
+	return store.Alone && len(store.Folders) > 0 && !hasSound
 }
 
 // treeOf returns the vault's tree. Without one it has answered the request, and returns nil.
 func (s *Server) treeOf(w http.ResponseWriter, r *http.Request, v *vaultState) *tree.Tree {
+	switch {
+	case s.isResting(v):
+		s.tell(w, r, v, notice{Text: restingConcern().Text, Next: restingConcern().Next})
+		return nil
+	case s.hasNoDisk(v):
+		s.awaitVault(w, r, v, nil)
+		return nil
+	}
 	a := v.tree.ask(s, question[*tree.Tree]{every: renewal(v.tree.peek().Err), work: func(ctx context.Context) (*tree.Tree, error) {
 		known := v.tree.peek()
 		if known.Value == nil {
@@ -101,11 +138,17 @@ func (s *Server) treeOf(w http.ResponseWriter, r *http.Request, v *vaultState) *
 	case errors.Is(a.Err, replica.ErrNoRight):
 		s.tell(w, r, v, notice{Text: say("may_not_read"), Cause: causeOf(a.Err)})
 	case a.Err != nil:
-		s.tell(w, r, v, notice{Text: say("verdict_unreachable"), Cause: causeOf(a.Err), Busy: true})
+		s.awaitVault(w, r, v, a.Err)
 	default:
 		s.tell(w, r, v, notice{Text: say("snapshots_loading"), Busy: true})
 	}
 	return a.Value
+}
+
+func (s *Server) awaitVault(w http.ResponseWriter, r *http.Request, v *vaultState, err error) {
+	n := s.unreachable(v, say("verdict_unreachable"), err)
+	n.Busy = true
+	s.tell(w, r, v, n)
 }
 
 // tell shows a notice in place of a page about snapshots. A busy one gives way to the page as soon as it can.
@@ -118,6 +161,7 @@ func (s *Server) tell(w http.ResponseWriter, r *http.Request, v *vaultState, n n
 }
 
 func (s *Server) showSnapshots(w http.ResponseWriter, r *http.Request, v *vaultState) {
+	v.tree.renewFor(r)
 	t := s.treeOf(w, r, v)
 	if t == nil {
 		return
@@ -132,6 +176,6 @@ func (s *Server) showSnapshots(w http.ResponseWriter, r *http.Request, v *vaultS
 	p := vaultPage(v, "snapshots", "snapshots", snapshotsView{
 		searchForm{Action: v.url + "/files"}, pageOf(r, "skip", pageRows, all, func(e tree.Entry) snapshotRow { return v.snapshotRow(e.Snapshot) }), causeOf(v.tree.peek().Err), buckets,
 	})
-	p.Live = liveSlow
+	p.Live, p.Age = liveSlow, v.tree.peek().age(v, s.now())
 	s.render(w, r, p)
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/internal/webpage"
 )
 
@@ -21,6 +22,9 @@ type task struct {
 	mu      sync.Mutex
 	view    taskView
 	counted func() int64 // the bytes that are done; nil if the work reports them
+
+	vault  *vaultState // that it works on; may be nil
+	before []concern   // the alarms of that vault when it began
 }
 
 // taskView is the view model of the template "task".
@@ -32,6 +36,15 @@ type taskView struct {
 	Result      concern
 	Lines       []string
 	Unfolded    bool // the lines are needed to understand the result
+
+	Commands []copyLine // that follow the result
+	Warnings []string   // that the terminal would print, in English
+	Raised   []concern  // the vault's alarms that are newer than the task
+
+	ended         time.Time
+	isUnconfirmed bool   // the vault has not been checked since the task ended
+	failure       string // of its last command; empty if that has succeeded
+	steps         []messages.NextStep
 }
 
 // Percent is how much is done.
@@ -44,6 +57,9 @@ func (t *task) change(f func(*taskView)) {
 }
 
 func (t *task) log(line string) {
+	if line == "" {
+		return
+	}
 	t.change(func(v *taskView) { v.Lines = append(v.Lines[max(len(v.Lines)+1-mostLines, 0):], plainly(line)) })
 }
 
@@ -51,7 +67,8 @@ func (t *task) snapshot() *taskView {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	v := t.view
-	if v.Lines = slices.Clone(v.Lines); t.counted != nil {
+	v.Lines, v.Warnings = slices.Clone(v.Lines), slices.Clone(v.Warnings)
+	if t.counted != nil {
 		v.Done = t.counted()
 	}
 	return &v
@@ -59,6 +76,9 @@ func (t *task) snapshot() *taskView {
 
 // start runs work in the background; false if work with that key is still running.
 func (s *Server) start(key taskKey, t *task, work func(context.Context) concern) bool {
+	if t.vault != nil {
+		t.before = s.alarmsOf(t.vault, s.know(t.vault))
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old := s.tasks[key]; old != nil && old.snapshot().Running {
@@ -67,7 +87,7 @@ func (s *Server) start(key taskKey, t *task, work func(context.Context) concern)
 	t.view.Started, t.view.Running, s.tasks[key] = s.now(), true, t
 	return s.work.Go(key.kind, func(ctx context.Context) error {
 		result := work(ctx)
-		t.change(func(v *taskView) { v.Running, v.Result = false, result })
+		t.change(func(v *taskView) { v.Running, v.Result, v.ended = false, result, s.now() })
 		return nil
 	})
 }
@@ -75,11 +95,9 @@ func (s *Server) start(key taskKey, t *task, work func(context.Context) concern)
 // task returns the last work with a key; nil if there was none.
 func (s *Server) task(key taskKey) *taskView {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	if t := s.tasks[key]; t != nil {
-		return t.snapshot()
-	}
-	return nil
+	t := s.tasks[key]
+	s.mu.Unlock()
+	return s.outcomeOf(t)
 }
 
 // buttonWork is the work behind a button. Without an error, a zero concern means that the page itself shows the result.
@@ -88,13 +106,12 @@ type buttonWork func(context.Context, *task) (concern, error)
 // act starts the work of a button and goes back to its page, which shows the template "outcome". A second press does
 // nothing while the first is running. The work must not use the request.
 func (s *Server) act(w http.ResponseWriter, r *http.Request, key taskKey, title phrase, work buttonWork) {
-	s.begin(key, title, work)
+	s.begin(key, &task{view: taskView{Title: title}}, work)
 	s.goBack(w, r)
 }
 
 // begin is start for work that can fail.
-func (s *Server) begin(key taskKey, title phrase, work buttonWork) bool {
-	t := &task{view: taskView{Title: title}}
+func (s *Server) begin(key taskKey, t *task, work buttonWork) bool {
 	return s.start(key, t, func(ctx context.Context) concern {
 		result, err := work(ctx, t)
 		if err != nil {
@@ -106,18 +123,18 @@ func (s *Server) begin(key taskKey, title phrase, work buttonWork) bool {
 }
 
 // latest returns the task of a kind that was started last, among those with some names or else among all.
-func (s *Server) latest(kind string, names ...string) (last *taskView) {
+func (s *Server) latest(kind string, names ...string) *taskView {
+	var last *task
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	for key, t := range s.tasks {
-		if key.kind != kind || len(names) > 0 && !slices.Contains(names, key.name) {
-			continue
-		}
-		if v := t.snapshot(); last == nil || v.Started.After(last.Started) {
-			last = v
+		isNamed := len(names) == 0 || slices.Contains(names, key.name)
+		isNewer := last == nil || t.snapshot().Started.After(last.snapshot().Started)
+		if key.kind == kind && isNamed && isNewer {
+			last = t
 		}
 	}
-	return last
+	s.mu.Unlock()
+	return s.outcomeOf(last)
 }
 
 // refusal is the result of a step that was not taken, as for a mistyped answer.

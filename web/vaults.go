@@ -23,6 +23,8 @@ type vaultState struct {
 	name, url string
 	recalled  func() (overview.Facts, bool)
 
+	backingUp sync.Mutex // the page runs one job at a time
+
 	facts   slot[overview.Facts]
 	loss    slot[overview.Loss]
 	tree    slot[*tree.Tree]
@@ -60,23 +62,32 @@ func (s *Server) inVault(h func(http.ResponseWriter, *http.Request, *vaultState)
 			s.refuse(w, r, http.StatusNotFound, say("no_such_vault"), err)
 			return
 		}
-		h(w, r, s.vault(r.PathValue("vault")))
+		v := s.vault(r.PathValue("vault"))
+		if r.Method == http.MethodPost && s.isResting(v) {
+			s.store.hold()
+		}
+		h(w, r, v)
 	}
 }
 
 // knowledge is the last facts of a vault, and how far they can be trusted.
 type knowledge struct {
 	overview.Facts
-	Have    bool
-	Current bool // this process has found them a moment ago, and has not failed since
-	Busy    bool
-	Err     error
+	Have     bool
+	Current  bool // this process has found them a moment ago, and has not failed since
+	Outdated bool // an action has ended since the work on them began
+	Busy     bool
+	Err      error
 }
 
 // know returns the last facts at once, and has them renewed if they are old.
 func (s *Server) know(v *vaultState) knowledge {
+	if s.isResting(v) {
+		last := v.facts.peek()
+		return knowledge{Facts: last.Value, Have: last.Have}
+	}
 	a := v.facts.ask(s, question[overview.Facts]{every: renewal(v.facts.peek().Err), work: v.Gather}, 0)
-	k := knowledge{Facts: a.Value, Have: a.Have, Busy: a.Busy, Err: a.Err}
+	k := knowledge{Facts: a.Value, Have: a.Have, Outdated: a.Outdated, Busy: a.Busy, Err: a.Err}
 	age := s.now().Sub(k.At)
 	if k.Current = a.Have && a.Err == nil && age >= 0 && age < currentFor; !a.Have {
 		k.Facts, k.Have = v.recalled()

@@ -35,8 +35,18 @@ type verdictView struct {
 	More  int       // alarms that are not listed
 }
 
-// verdictOf puts the worst first. Only current facts without any alarm are called safe.
+// verdictOf is the verdict with the first of its alarms.
 func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
+	view := s.wholeVerdictOf(v, k)
+	view.Also, view.More = withFewAlarms(view.Also)
+	return view
+}
+
+// wholeVerdictOf puts the worst first. Only current facts without any alarm are called safe.
+func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
+	if s.isResting(v) {
+		return verdictView{concern: restingConcern(), Mark: mark{still, say("mark_resting")}}
+	}
 	k.Store = s.storeOf(v, k.Facts)
 	all, notes := s.concernsOf(v, k.Facts)
 	data := dataConcern(v, k.Facts)
@@ -67,8 +77,7 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 		view = verdictView{concern: data, Mark: coverMark(k.Facts)}
 	}
 	all = once(slices.Concat([]concern{view.concern}, all, notes))
-	view.concern = all[0]
-	view.Also, view.More = withFewAlarms(all[1:])
+	view.concern, view.Also = all[0], all[1:]
 	return view
 }
 
@@ -146,7 +155,11 @@ func nextForUnchecked(store situation.Store, err error) phrase {
 }
 
 func dataConcern(v *vaultState, f overview.Facts) concern {
-	plan := withFriendsNames(f.Store.Plan(f.Next), f.Copies)
+	plan := f.Plan
+	if len(plan) == 0 { // a vault that is whole has no remedy, and may have a first step
+		plan = f.Store.Plan(f.Next)
+	}
+	plan = withFriendsNames(plan, f.Copies)
 	c := withPlan(v, concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0))}, plan)
 	if plan.Has(situation.KindOf(status.StepReplace)) && health.Has(f.Concerns, health.ChangeUrgent) {
 		c.Next = say("next_bring_back", "names", f.Next.Names) // the row of the change has the button
@@ -177,24 +190,6 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 		c.Text = say("cover_reduced", "cover", coverText(f.Places))
 	} else if f.Verdict == status.VerdictReduced && !isCalledSafe {
 		c.Text = say("cover_reduced", "cover", survives)
-	}
-	return c
-}
-
-// withPlan gives a concern its next steps, with a button if the page can take the first.
-func withPlan(v *vaultState, c concern, plan remedy.Plan) concern {
-	c.Next = sayPlan(plan)
-	switch status.StepKind(plan[0].Kind) {
-	case status.StepFromCopy, status.StepFetchCopy:
-		c.Buttons = []link{v.button("heal")}
-	case status.StepMove, status.StepKind(situation.BringBackOrMove):
-		c.Buttons = []link{v.button("move")}
-	case status.StepRenewVotes, status.StepFinishChange:
-		c.Buttons = []link{v.button("renew")}
-	case status.StepUndo:
-		c.Buttons = []link{v.button("undo")}
-	case status.StepBackup, status.StepBackupAgain:
-		c.Buttons = []link{{URL: v.tabURL("jobs"), Text: say("tab_jobs")}}
 	}
 	return c
 }

@@ -8,14 +8,18 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"holdfast/app/invite"
+	"holdfast/app/messages"
 	"holdfast/internal/language"
 	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/internal/webpage"
+	"holdfast/vault/news"
 )
 
 //go:embed assets languages pages
@@ -29,9 +33,12 @@ type phrase struct {
 	Key    string
 	Values language.Values
 
-	english string   // is shown if no language file has the key
+	english string   // of a gloss: the whole text, which the key only sums up
 	refuses bool     // it says why a step was not taken
 	then    []phrase // the sentences that follow
+
+	step  remedy.Remedy // that it words; may be zero
+	steps remedy.Plan   // that have no button; each command that the sentences lack follows them
 }
 
 // say makes a phrase of a key, and of names that alternate with values. The int "n" chooses the plural form.
@@ -44,19 +51,39 @@ func say(key string, pairs ...any) phrase {
 	return p
 }
 
-// sayPlan words each remedy with the key of its kind.
-func sayPlan(plan remedy.Plan) phrase {
-	var all []phrase
-	for _, r := range plan.Ordered() {
-		p := say("next_"+string(r.Kind), "names", r.Names, "command", wholeText(r.Command.String()))
-		p.english = r.String()
-		all = append(all, p)
+// followedBy returns the phrase with another behind it.
+func (p phrase) followedBy(next phrase) phrase {
+	if p.Key == "" {
+		return next
 	}
-	if len(all) == 0 {
+	if next.Key != "" {
+		p.then = append(slices.Clip(p.then), next)
+	}
+	return p
+}
+
+// gloss is for a text that its source words in English. Other languages put the sentence of its kind before it.
+func gloss(kind, english string) phrase {
+	if english == "" {
 		return phrase{}
 	}
-	all[0].then = all[1:]
-	return all[0]
+	return phrase{Key: "gloss_" + kind, english: english}
+}
+
+// namedKey finds a whole key in a sentence, and none in a command.
+var namedKey = regexp.MustCompile(`\bkey z6Mk\w+`)
+
+// sayNews shows keys by their fingerprints, like the rest of the page.
+func sayNews(kind news.NewsKind, english string) phrase {
+	shorten := func(found string) string { return "key " + fingerprintOf(strings.TrimPrefix(found, "key ")) }
+	return gloss("news_"+string(kind), namedKey.ReplaceAllStringFunc(english, shorten))
+}
+
+func sayTodo(t messages.Todo) phrase {
+	if strings.HasPrefix(t.Kind, "fix_") {
+		return gloss("todo_fix", t.Message)
+	}
+	return gloss("todo_"+t.Kind, t.Message)
 }
 
 // wholeText is a foreign text that is useless if it is cut.
@@ -99,6 +126,7 @@ func (v *voice) funcs(root string) template.FuncMap {
 		"plain": func(key string, pairs ...any) string { return v.text(say(key, pairs...)) },
 		"words": v.html, "text": v.text, "list": v.list, "span": v.span, "time": v.time, "day": v.day,
 		"size": webpage.Size, "name": foreign, "cause": plainly, "count": func(n int64) int { return int(n) },
+		"days": daysOf, "purpose": purposeOf, "todo": sayTodo,
 		"fields": func(w invite.Words) []string { return strings.Fields(string(w)) },
 	}
 }
@@ -115,24 +143,45 @@ func foreign(text string) string {
 }
 
 func (v *voice) html(p phrase) template.HTML {
+	p = v.worded(p)
 	all := language.HTML(v.resolve(p))
-	for _, next := range p.then {
+	for _, next := range v.sequel(p) {
 		all += " " + v.html(next)
 	}
 	return all
 }
 
 func (v *voice) text(p phrase) string {
+	p = v.worded(p)
 	all := []string{language.Plain(v.resolve(p))}
-	for _, next := range p.then {
+	for _, next := range v.sequel(p) {
 		all = append(all, v.text(next))
 	}
 	return strings.Join(all, " ")
 }
 
+// sequel returns the sentences that follow a phrase. A command that they lack is given in the terminal's words.
+func (v *voice) sequel(p phrase) []phrase {
+	if len(p.steps) == 0 {
+		return p.then
+	}
+	steps, all := p.steps, slices.Clone(p.then)
+	p.steps = nil
+	said := v.text(p)
+	for _, step := range steps {
+		if !showsCommandOf(said, step) && !v.hasOwnWordsFor(step) {
+			all = append(all, inTerminalWords(step))
+		}
+	}
+	return all
+}
+
 func (v *voice) resolve(p phrase) (string, language.Values) {
 	text, ok := v.Lookup(p.Key, p.Values)
-	if !ok && p.english != "" {
+	if ok && p.english != "" && v.Tag != language.English {
+		return v.resolve(say("glossed", "sentence", wholeText(text), "english", wholeText(p.english)))
+	}
+	if p.english != "" {
 		return v.resolve(say("as_is", "text", wholeText(p.english)))
 	}
 	if !ok && p.Key != "" {
@@ -149,6 +198,8 @@ func (v *voice) resolve(p phrase) (string, language.Values) {
 			values[name] = v.list(x)
 		case time.Time:
 			values[name] = v.time(x)
+		case messages.Time:
+			values[name] = v.time(time.Time(x))
 		case time.Duration:
 			values[name] = v.span(x)
 		case phrase:

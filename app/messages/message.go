@@ -29,3 +29,15 @@ func (t *Time) OrZero() time.Time {
 	}
 	return time.Time(*t)
 }
+
+// Path is embedded in a message about a file.
+type Path struct {
+	Text   string `json:"path"`
+	Base64 string `json:"path_b64,omitempty"` // if the path is not UTF-8
+}
+
+// Head is what can be read of every line.
+type Head struct {
+	Type    string `json:"message_type"`
+	Message string `json:"message"` // empty in most results
+}

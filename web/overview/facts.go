@@ -7,6 +7,7 @@ import (
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/placement/holdings"
 	"holdfast/placement/margin"
@@ -25,6 +26,7 @@ type Facts struct {
 
 	Verdict    status.Verdict
 	Next       status.Step
+	Plan       remedy.Plan     // of the verdict, as status words it
 	Store      situation.Store `json:"-"` // the page looks at the folders whenever it words a step
 	Voters     replica.Voters
 	Withstands int           // further operators that may be lost
@@ -36,6 +38,8 @@ type Facts struct {
 	Room       status.Capacity // zero for a store of one's own
 	Handover   health.Handover
 	Copies     []holdings.Copy // off-site
+
+	OldVaults []string // that have history which this one lacks, by the names under which they can be read
 
 	Snapshots int
 	Stored    int64 // bytes, before redundancy
@@ -142,6 +146,7 @@ type Request struct {
 	Snapshots         int
 	Approvals, Vetoes []string
 	Changes           []visit.Change // of an open request for a charter
+	Facts             *visit.Facts   `json:"-"` // of an open request to delete; nil in facts that were recalled
 
 	Asked, Cooled, Deleted, UndoUntil time.Time
 	InTrash                           bool // it can, or may, still be undone

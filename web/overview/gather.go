@@ -16,6 +16,7 @@ import (
 	"holdfast/vault/failure"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
+	"holdfast/vault/oldvault"
 	"holdfast/vault/status"
 )
 
@@ -68,7 +69,10 @@ func (g *gathering) addData(found health.Facts) {
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
 	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st, found.Store)
 	g.Places, g.Voters = st.Places, st.Voters
-	g.OnlyHere = st.OnlyHere
+	g.OnlyHere, g.Plan = st.OnlyHere, found.Headline().Plan()
+	for _, left := range oldvault.Behind(g.s.Replica) {
+		g.OldVaults = append(g.OldVaults, left.Reader)
+	}
 	if found.ShowsMargin() {
 		g.Margin = found.Margin
 	}

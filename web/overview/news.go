@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"holdfast/vault"
+	"holdfast/vault/news"
 )
 
 // News is what holdfast news would list.
@@ -16,6 +17,7 @@ type News struct {
 // Event is one line of the news, in English.
 type Event struct {
 	Time time.Time // may be zero
+	Kind news.NewsKind
 	Text string
 }
 

@@ -27,8 +27,20 @@ func (g *gathering) addRequests(ctx context.Context, found health.Facts) {
 			others = append(others, r)
 		}
 	}
+	g.addWhatGoes(ctx, found.Cases)
 	slices.SortStableFunc(others, func(a, b Request) int { return b.Asked.Compare(a.Asked) })
 	g.Requests = append(g.Requests, others...)
+}
+
+// addWhatGoes gives each open request to delete the facts that a guardian sees.
+func (g *gathering) addWhatGoes(ctx context.Context, cases []requests.Case) {
+	asked := slices.DeleteFunc(slices.Clone(cases), func(k requests.Case) bool {
+		return !k.NeedsAttention() || !k.State.Open() || len(k.Request.Targets) == 0
+	})
+	for i, facts := range visit.FactsAt(ctx, g.s.Replica, asked...) {
+		at := slices.IndexFunc(g.Requests, func(r Request) bool { return r.ID == asked[i].ID() })
+		g.Requests[at].Facts = &facts
+	}
 }
 
 // shownState calls a change of the rules that has come into force carried out, like a deletion. A veto outlasts a change.

@@ -158,11 +158,12 @@ type Restoring struct {
 	Target         string // must not exist yet
 	Counters       *snapshot.Counters
 	Failed         func(path string, err error)
+	Warn           func(text string)
 }
 
 // Restore writes a path of a snapshot or bucket into a new folder, which only its owner can open.
 func (v Vault) Restore(ctx context.Context, r Restoring) (restore.Verdict, error) {
-	s, standing, err := v.synced(ctx, local.Options{Reads: true})
+	s, standing, err := v.synced(ctx, local.Options{Reads: true, Warn: r.Warn})
 	if err != nil {
 		return restore.Failed, err
 	}

@@ -151,19 +151,3 @@ type excludedMessage struct {
 
 // MessageType implements cli.Message.
 func (excludedMessage) MessageType() string { return "excluded_item" }
-
-// unreadMessage is printed by backup, on standard error, for each item that it could not read.
-type unreadMessage struct {
-	During string `json:"during"` // archival
-	Item   string `json:"item"`
-	cli.Path
-	Error      unreadCause `json:"error"`
-	Attributes bool        `json:"attributes"` // only extended attributes are missing
-}
-
-// MessageType implements cli.Message.
-func (unreadMessage) MessageType() string { return "error" }
-
-type unreadCause struct {
-	Message string `json:"message"`
-}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
@@ -75,9 +76,9 @@ func firstUnread(list []snapshot.Unread) string {
 	return "the first of them: " + strings.Join(named, " | ")
 }
 
-func unreadMessageOf(u snapshot.Unread) unreadMessage {
+func unreadMessageOf(u snapshot.Unread) messages.Unread {
 	path := cli.PathOf(string(u.Path))
-	return unreadMessage{During: "archival", Item: path.Text, Path: path, Error: unreadCause{u.Error}, Attributes: u.Attributes}
+	return messages.Unread{During: "archival", Item: path.Text, Path: path, Error: messages.UnreadCause{u.Error}, Attributes: u.Attributes}
 }
 
 // tellChanged names what changed during a backup. None of it is a failure.

@@ -81,10 +81,7 @@ func TimeIfSet(t time.Time) *Time {
 }
 
 // Path is embedded in a message about a file.
-type Path struct {
-	Text   string `json:"path"`
-	Base64 string `json:"path_b64,omitempty"` // if the path is not UTF-8
-}
+type Path = messages.Path
 
 // PathOf returns the fields for a path.
 func PathOf(path string) Path {

@@ -155,7 +155,7 @@ func (a *App) Fail(err error) int {
 	isStuck := errors.As(err, &stuck)
 	if a.JSON {
 		a.EmitErr(messages.Failure{
-			Code: e.Exit.Code, Message: e.Message, WaysOn: stuck.Ways,
+			Code: e.Exit.Code, Message: e.Message, WaysOn: stuck.Ways, Remedies: messages.RemediesOf(exit.PlanOf(err)),
 			Error: messages.FailureDetail{Code: e.Exit.Name, Class: e.Exit.Class, Hint: e.Hint, Message: e.Message},
 		})
 		return e.Exit.Code

@@ -76,6 +76,7 @@ func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 	if err != nil {
 		return err
 	}
+	cfg.HoldStore = func() func() { return holdStore(ctx, a) }
 	server, err := web.New(cfg)
 	if err != nil {
 		return exit.Usagef("--language: %w", err)
@@ -88,9 +89,6 @@ func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 		return exit.WithHint(err, exit.Failed, "choose another port, or leave out --listen to get a free one")
 	}
 	defer l.Close()
-	if err := thisstore.Start(ctx); err != nil {
-		a.Warn("%v", err)
-	}
 	url := server.URL(l)
 	if a.JSON {
 		a.Emit(uiMessage{url})
@@ -106,4 +104,13 @@ func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 		}
 	}
 	return server.Serve(ctx, l)
+}
+
+// holdStore starts the store's nodes, which run until release is called.
+func holdStore(ctx context.Context, a *cli.App) (release func()) {
+	ctx, release = thisstore.OnDemand(ctx, a)
+	if err := thisstore.Start(ctx); err != nil {
+		a.Warn("%v", err)
+	}
+	return release
 }

@@ -64,6 +64,10 @@ func TestTheStoryInABrowser(t *testing.T) {
 
 	owner.runs(14, "forget", "latest", "--apply", "--reason", "old test backups")
 	post.Await(t, "anna@example.org", "None would remain", 1)
+	owner.opens("vault/Shop/deletions", "Requests")
+	s.press("#check", nil, "None would remain.")
+	s.sees("Veto the request")
+	s.shoot("owner-request")
 	anna.opens("", "You guard Shop")
 	s.press("#check", nil, "None would remain.")
 	s.sees("Shop wants to delete 1 of its 1 backup, from ")

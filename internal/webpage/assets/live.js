@@ -7,21 +7,58 @@
   const every = Number(document.body.dataset.every) || 5000;
   let asking = false;
   let pressing = false; // a button that is replaced under the pointer or the space bar would not be pressed
+  let composing = false; // an input method has text that is not in the field yet
+  const parts = () => document.querySelectorAll("[data-live]");
+  const htmlOf = (part) => part.className + ">" + part.innerHTML;
+  const served = new Map([...parts()].map((part) => [part.id, htmlOf(part)])); // as the server has last sent each part
+  const unsent = new WeakSet(); // fields that were edited since their form was sent
 
-  // take replaces the parts that differ, and leaves alone what somebody has opened.
+  const fieldsIn = (part) => [...part.querySelectorAll("input[name]:not([type=hidden]), textarea[name]")];
+  const isBox = (field) => field.type === "checkbox" || field.type === "radio";
+  const presetOf = (field) => (isBox(field) ? field.defaultChecked : field.defaultValue);
+
+  // keyOf is the same for the same question. A form with another name or other hidden values asks another one.
+  function keyOf(field) {
+    const hidden = [...(field.form?.querySelectorAll("[type=hidden]") ?? [])].map((h) => h.value);
+    const form = ["action", "name"].map((attribute) => field.form?.getAttribute(attribute));
+    return JSON.stringify([form, hidden, field.name, isBox(field) ? field.value : ""]);
+  }
+
+  // carry gives a new field what was typed into the old one, unless the server has answered that with another value.
+  function carry(from, to) {
+    if (unsent.has(from) || presetOf(from) === presetOf(to)) {
+      if (isBox(to)) to.checked = from.checked;
+      else to.value = from.value;
+    }
+    if (unsent.has(from)) unsent.add(to);
+    if (from.style.length) to.style.cssText = from.style.cssText; // its size, if that was dragged
+  }
+
+  // replace renews one part, and keeps what somebody has opened, typed or selected in it.
+  function replace(old, now) {
+    const open = new Set([...old.querySelectorAll("details[open][id]")].map((d) => d.id));
+    for (const d of now.querySelectorAll("details[id]")) if (open.has(d.id)) d.open = true;
+    const fields = new Map(fieldsIn(old).map((field) => [keyOf(field), field]));
+    const pairs = fieldsIn(now).map((field) => [fields.get(keyOf(field)), field]).filter(([from]) => from);
+    const focused = old.contains(document.activeElement) ? document.activeElement : null;
+    const selection = [focused?.selectionStart, focused?.selectionEnd];
+    old.className = now.className;
+    old.replaceChildren(...now.childNodes);
+    for (const [from, to] of pairs) carry(from, to);
+    const successor = pairs.find(([from]) => from === focused)?.[1] ?? document.getElementById(focused?.id);
+    successor?.focus({ preventScroll: true });
+    if (typeof selection[0] === "number") successor?.setSelectionRange?.(...selection);
+  }
+
+  // take replaces the parts that the server has changed.
   function take(fresh) {
-    if (pressing) return;
+    if (pressing || composing) return;
     document.title = fresh.title;
-    for (const old of document.querySelectorAll("[data-live]")) {
+    for (const old of parts()) {
       const now = fresh.getElementById(old.id);
-      if (!now) continue;
-      const open = new Set([...old.querySelectorAll("details[open][id]")].map((d) => d.id));
-      for (const d of now.querySelectorAll("details[id]")) if (open.has(d.id)) d.open = true;
-      if (now.innerHTML === old.innerHTML && now.className === old.className) continue;
-      const focused = old.contains(document.activeElement) ? document.activeElement.id : "";
-      old.className = now.className;
-      old.replaceChildren(...now.childNodes);
-      if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
+      if (!now || served.get(old.id) === htmlOf(now)) continue;
+      served.set(old.id, htmlOf(now));
+      replace(old, now);
     }
     document.body.classList.remove("stale");
   }
@@ -55,6 +92,7 @@
     const form = event.target;
     if (form.hasAttribute("data-leave")) return;
     event.preventDefault();
+    for (const field of fieldsIn(form)) unsent.delete(field);
     try {
       await fetch(form.action, { method: "POST", body: new URLSearchParams(new FormData(form, event.submitter)) });
     } catch {
@@ -68,7 +106,10 @@
     document.addEventListener(event, () => { pressing = now; }, { capture: true });
   for (const [event, now] of [["keydown", true], ["keyup", false]])
     document.addEventListener(event, ({ key }) => { if (key === " ") pressing = now; }, { capture: true });
-  window.addEventListener("blur", () => { pressing = false; });
+  for (const [event, now] of [["compositionstart", true], ["compositionend", false]])
+    document.addEventListener(event, () => { composing = now; }, { capture: true });
+  document.addEventListener("input", ({ target }) => unsent.add(target));
+  window.addEventListener("blur", () => { pressing = composing = false; });
 
   setInterval(() => { if (!document.hidden) refresh(); }, every);
   document.addEventListener("visibilitychange", () => { if (!document.hidden) refresh(); });

@@ -17,7 +17,7 @@ import (
 	"holdfast/vault/catalog"
 )
 
-// Query asks for the names that contain Text or match it as a pattern, in any case.
+// Query asks for the names that contain each word of Text, or match it as a pattern, in any case.
 type Query struct {
 	Text          string
 	Hits, Entries int // how many are found, and looked at, at most
@@ -140,7 +140,15 @@ func (s *searching) first(e Entry, v version) bool {
 func (s *searching) matches(name string) bool {
 	name = folded(name)
 	ok, _ := path.Match(s.q.Text, name) // what is no pattern may be a part of a name
-	return ok || strings.Contains(name, s.q.Text)
+	if ok {
+		return true
+	}
+	for word := range strings.FieldsSeq(s.q.Text) {
+		if !strings.Contains(name, word) {
+			return false
+		}
+	}
+	return true
 }
 
 func folded(s string) string { return strings.ToLower(norm.NFC.String(s)) }
