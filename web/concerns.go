@@ -104,6 +104,15 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		return []concern{{Tone: toneOf(c), Text: say("some_" + string(c.Kind)), Next: say("next_status")}}
 	case health.MarginLow:
 		return []concern{marginRow(f, c)}
+	default:
+		return plainRowsOf(f, c)
+	}
+	return rows
+}
+
+// plainRowsOf words the concerns that lead to no page or action; nil for any other.
+func plainRowsOf(f overview.Facts, c overview.Concern) []concern {
+	switch c.Kind {
 	case health.ReplacementsSpent:
 		return []concern{{Tone: still, Text: say("replacements_spent"), Next: say("next_status")}}
 	case health.VotedTwice, health.SignedTwice:
@@ -133,7 +142,7 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 	case health.NarrowSpread:
 		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
 	}
-	return rows
+	return nil
 }
 
 // oldVaultRow words a danger to the history that a move has left behind.

@@ -54,7 +54,7 @@ func (s *Server) nodeView(wait time.Duration) nodeView {
 		if a.Value.Drain != nil && a.Value.State == node.StateDraining && alert.Category == "state" {
 			continue // leavingRows says it, with a button
 		}
-		c := concern{Tone: still, Text: say("as_is", "text", plainly(alert.Text)), Next: say("as_is", "text", alert.Hint)}
+		c := concern{Tone: still, Text: gloss("node_"+alert.Category, plainly(alert.Text)), Next: say("as_is", "text", alert.Hint)}
 		if alert.Severity != node.Info {
 			if c.Tone = watch; alert.Severity == node.Critical {
 				c.Tone = bad
