@@ -78,7 +78,7 @@ func firstUnread(list []snapshot.Unread) string {
 
 func unreadMessageOf(u snapshot.Unread) messages.Unread {
 	path := cli.PathOf(string(u.Path))
-	return messages.Unread{During: "archival", Item: path.Text, Path: path, Error: messages.UnreadCause{u.Error}, Attributes: u.Attributes}
+	return messages.Unread{During: "archival", Item: path.Text, Path: path, Error: messages.UnreadCause{Message: u.Error}, Attributes: u.Attributes}
 }
 
 // tellChanged names what changed during a backup. None of it is a failure.
