@@ -36,7 +36,11 @@ func (c check) String() string {
 // A part that is not well does not make the node unready, as long as it serves: whoever
 // asks here decides where to send requests, not whether somebody should be woken.
 func (n *Node) serveReady(w http.ResponseWriter, r *http.Request) {
+	hasAnswered := n.hasFreshProbe(r.Context())
 	checks := n.readiness()
+	if !hasAnswered && checks[0].good {
+		checks[0] = check{checkVolume, false, probe.ErrWaits.Error()}
+	}
 	if r.URL.Query().Has("verbose") {
 		checks = append(checks, n.checkParts(r)...)
 	}

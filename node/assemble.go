@@ -44,7 +44,7 @@ func (n *Node) auditRules() audit.Rules {
 
 func (n *Node) openVolume(ctx context.Context) (err error) {
 	n.volume, err = volume.Open(ctx, volume.Config{
-		Dir: n.dir, Keys: n.keys, Volumes: n.volumes, Probes: n.probes, Audits: n.auditRules(), Doubt: n.clock.Doubt,
+		Dir: n.dir, Keys: n.keys, Volumes: n.volumes, Probes: n.probes, Audits: n.auditRules(), Doubt: n.doubtBeforeAct,
 		Allowed: n.policy.Allowed, ListsAny: n.policy.ListsAny, Ordered: n.orders.Covers, Meters: n.meters, Now: n.now, Log: n.log, Accounts: n.accounts, Changes: &n.changes,
 		OnDisksChanged: n.disksChanged, OnLost: func() { n.reconciles.Trigger() }, OnDamaged: func(key store.Key) { n.mender.Add(key) },
 	})
@@ -68,7 +68,7 @@ func (n *Node) assemble() {
 		Volume: n.volume, OnAccept: n.announce.Hurry, OnRelease: func(vault ident.CID) { n.released.Hurry(vault) },
 		Operator: n.operatorOf, Source: n.host.Source, Peers: n.host.Known, Policy: n.policy, Takeover: n.takeover,
 		OnBehindIn: func(vault ident.CID) { n.puller.HurryVault(vault) }, OnDamaged: func(vault ident.CID) { n.puller.Damaged(vault) },
-		OnCharter: func(vault ident.CID) { n.auditing.Hurry(vault) }, Now: n.now, Meters: n.meters, Log: n.log,
+		OnCharter: func(vault ident.CID) { n.auditing.Hurry(vault) }, OnNews: n.onNews, Now: n.now, Meters: n.meters, Log: n.log,
 	}
 	n.rereads = upkeep.NewRereader(upkeep.RereaderConfig{
 		Reads: upkeep.NewReadLog(upkeep.RepairRulesOf(n.config).After, n.now), Volume: n.volume, Node: n.keys.Cert.Node, Holder: n.reader, Log: n.log,
@@ -104,14 +104,14 @@ func (n *Node) assemble() {
 	n.assemblePartialDrain(l)
 	n.auditing = upkeep.NewAuditor(upkeep.AuditorConfig{
 		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
-		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log, Known: n.host.Known, OnEvent: n.hurryRepair, Steward: n.steward, CatchUp: n.puller.HurryVault,
+		Dialled: n.dialled, Find: n.host.Node, Doubt: n.doubtBeforeAct, Log: n.log, Known: n.host.Known, OnEvent: n.hurryRepair, Steward: n.steward, CatchUp: n.puller.HurryVault,
 		Rejoined: n.puller.Rejoined,
 		Partial:  n.ownPartialDrain,
 	}, n.config)
 	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
 	ledgerrpc.Serve(net, ledgerrpc.Config{
 		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads, DrillBook: l, Changes: l, OnRepair: n.auditing.Request,
-		Evictions: evictionServer{n}, Admit: l.Admit, Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
+		Evictions: evictionServer{n}, Admit: n.wakingAdmit(l.Admit), Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
 	})
 	n.serveMailbox(net)
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newGauges(n.look))
@@ -120,7 +120,7 @@ func (n *Node) assemble() {
 // newMovedSweeper makes what frees the shards that other nodes have taken over.
 func (n *Node) newMovedSweeper(l *ledgerserver.Server) *release.MovedSweeper {
 	return release.NewMovedSweeper(release.MovedSweeperConfig{
-		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget,
+		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.doubtBeforeAct, Budget: n.config.DeletionBudget,
 		Operator: n.keys.Cert.Operator, Drains: func() bool { return !n.policy.Intent().Draining.IsZero() },
 		Members: n.placerAt(l),
 		Prover:  n.proverAt,
@@ -139,10 +139,10 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 	}}
 	n.segments = &members.SegmentChecker{Witnesses: who, Log: n.log}
 	n.charters = &members.Charters{Volume: n.volume, Witnesses: who, Log: n.log}
-	n.provisional = &release.ProvisionalSweeper{Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Now: n.now, Meters: n.meters, Log: n.log}
+	n.provisional = &release.ProvisionalSweeper{Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.doubtBeforeAct, Now: n.now, Meters: n.meters, Log: n.log}
 	n.provisional.Networks = members.NewScheduler(n.volume, n.log)
 	n.released = release.NewFollower(release.FollowerConfig{
-		Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget, Now: n.now, Meters: n.meters, Log: n.log,
+		Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.doubtBeforeAct, Budget: n.config.DeletionBudget, Now: n.now, Meters: n.meters, Log: n.log,
 		Summaries: summaries, Ordered: n.orders.Covers, Changes: &n.changes,
 	})
 	n.puller = catchup.NewPuller(catchup.PullerConfig{
@@ -165,6 +165,7 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 		Volume: n.volume, Every: n.config.ScrubEvery.Or(volume.DefaultScrubEvery), Rate: n.config.ScrubRate, Now: n.now, Log: n.log,
 		OnDamagedLedger: n.puller.Repair,
 	})
+	n.probing = bg.NewLoop("probe disks", volume.ProbeEvery, n.probeDisks, bg.First(volume.FirstProbe), bg.Log(n.log))
 	n.drains = bg.NewLoop("drain volumes", volume.DrainEvery, n.volume.Drain, bg.AtOnce(), bg.Log(n.log))
 	n.logs = n.logKeeper()
 	n.assembleDrain(l)
@@ -220,7 +221,7 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 	}
 	n.drainer = drain.NewDrainer(drain.DrainerConfig{
 		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent, Changes: &n.changes,
-		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Doubt: n.clock.Doubt, Now: n.now, Log: n.log,
+		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Doubt: n.doubtBeforeAct, Now: n.now, Log: n.log,
 		Members: n.placerAt(l), Greet: n.host.Greet, Relaying: n.stop.Relaying, Handed: n.logs.Handed,
 		Holder: func(chain ledger.Chain, node ident.PublicKey) drain.Holder { return n.stop.Holder(chain, node) },
 		At: func(node ident.PublicKey) ledgerrpc.Counter {

@@ -31,7 +31,7 @@ func (n *Node) assembleEvictions() {
 	own := evict.Open(evict.Config{
 		Dir: n.dir, Self: n.keys.Cert.Node, Volume: n.volume, Charters: n.charters, Budget: n.config.DeletionBudget,
 		At:    func(node ident.PublicKey) evict.Member { return n.client.Member(node, ident.Signed{}) },
-		Doubt: n.clock.Doubt, Now: n.now, Running: func() time.Duration { return n.now().Sub(n.started) }, Log: n.log,
+		Doubt: n.doubtBeforeAct, Now: n.now, Running: func() time.Duration { return n.now().Sub(n.started) }, Log: n.log,
 	})
 	n.policy.Evictions = func(vault ident.CID) eviction.Notice { return own.Of(vault).Notice() }
 	n.evictions = evictions{

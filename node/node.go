@@ -52,6 +52,8 @@ type Options struct {
 
 	Accounts *diskshare.Accounts // of free space, which the seats of a store share; nil for any other node
 
+	OnNews func() // see ledgerserver.Server; may be nil
+
 	// LocalSockets lets programs of the node's user on this machine move shards without TLS and TCP.
 	LocalSockets bool
 }
@@ -118,8 +120,12 @@ type Node struct {
 	sweeps      *bg.Loop
 	reconciles  *bg.Loop // of the book
 	drains      *bg.Loop // of volumes
+	probing     *bg.Loop // of disks
 
-	changes bg.Changes // wakes the loops that rest
+	changes  bg.Changes  // wakes the loops that rest
+	doze     *bg.Doze    // nil unless the node is a seat that may sleep
+	unprobed atomic.Bool // the last probe was left out
+	onNews   func()
 
 	accounts  *diskshare.Accounts
 	examining fan.LongLock
@@ -135,7 +141,7 @@ type Node struct {
 // nothing open.
 func Open(ctx context.Context, dir string, o Options) (*Node, error) {
 	n := &Node{dir: dir, now: o.Now, log: o.Log, orders: o.Orders, registry: prometheus.NewRegistry()}
-	n.accounts = o.Accounts
+	n.accounts, n.onNews, n.doze = o.Accounts, o.OnNews, bg.DozeOf(ctx)
 	if o.LocalSockets {
 		n.local = []string{shardrpc.Protocol}
 	}
@@ -233,7 +239,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g := &bg.Group{Log: n.log}
 	g.Inherit(ctx)
 	jumps := bg.ClockWatch{Now: n.now, Changes: &n.changes}
-	g.Go("admin", func(ctx context.Context) error { return n.admin.serve(ctx, n.adminHandler(n.registry)) })
+	g.Go("admin", func(ctx context.Context) error { return n.admin.serve(ctx, n.wakingAdmin(n.adminHandler(n.registry))) })
 	g.Go("network", n.host.Start)
 	n.runNetwork(g)
 	n.runMail(g)
@@ -272,7 +278,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("remove moved shards", n.moved.Run)
 	g.Go("check shards reported unreadable", n.rereads.Run)
 	n.runLoop(g, "watch volume", watchEvery, n.volume.Watch)
-	n.runLoop(g, "probe disks", volume.ProbeEvery, n.volume.ProbeDisks, bg.First(volume.FirstProbe))
+	g.Go("probe disks", n.probing.Run)
 	n.runLoop(g, "write shard records", writeEvery, n.volume.WriteBook, bg.RestsWhile(&n.changes, n.volume.IsBookWritten))
 	n.runLoop(g, "count usage", usage.SampleEvery, n.sampleUsage, bg.AtOnce())
 	n.runLoop(g, "watch clock", clock.CheckEvery, n.watchClock)
@@ -283,6 +289,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer cancel()
 	err := errors.Join(g.Close(limit), n.closeNetwork()) // before the usage, whose disk may hang
 	n.saveUsage(limit)
+	_ = volume.WithTimeout(lookPatience, n.doubtBeforeAct) // a seat that has slept records the time
 	err = errors.Join(err, n.closeFolder())
 	n.log.Info("node stopped")
 	return err
@@ -301,6 +308,9 @@ func (n *Node) watchClock(context.Context) error {
 		n.log.Error("this node approves no deletion and erases nothing until its clock is corrected", "error", doubt)
 	case doubt == nil && was:
 		n.log.Info("the clock is trusted again")
+	}
+	if !n.isInUse() {
+		return nil
 	}
 	return n.clock.Remember()
 }

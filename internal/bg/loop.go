@@ -88,6 +88,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	}
 	due, tick := l.atOnce, l.interval(l.first)
 	var changed <-chan struct{} // nil unless the loop rests
+	var woken <-chan struct{}   // nil unless a round has fallen due during a doze
 	var ended time.Time
 	for ctx.Err() == nil {
 		if waiting, ok := l.begin(due); ok {
@@ -98,6 +99,7 @@ func (l *Loop) Run(ctx context.Context) error {
 			if wait == 0 {
 				changed, wait = nil, l.every
 			}
+			woken = nil
 			due, ended, tick = false, time.Now(), l.interval(RoundsOf(ctx).stretch(wait))
 		}
 		select {
@@ -106,7 +108,10 @@ func (l *Loop) Run(ctx context.Context) error {
 		case <-changed:
 			changed, tick = nil, l.interval(RoundsOf(ctx).stretch(l.every-time.Since(ended)%l.every))
 		case <-tick:
-			due = true
+			woken = DozeOf(ctx).awaitUse()
+			due = woken == nil
+		case <-woken:
+			due, woken = true, nil
 		}
 	}
 	return ctx.Err()

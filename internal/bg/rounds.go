@@ -13,6 +13,8 @@ type Rounds struct {
 	// Beat, if set, makes all loops with a shorter interval run together, that often. An idle process with many
 	// loops spends most of its time on waking up.
 	Beat time.Duration
+	// Doze, if set, can hold the timers of all loops.
+	Doze *Doze
 
 	loops sync.Map // the keys are *Loop
 }
@@ -37,6 +39,14 @@ func WithRounds(ctx context.Context, r *Rounds) context.Context {
 func RoundsOf(ctx context.Context) *Rounds {
 	r, _ := ctx.Value(roundsKey{}).(*Rounds)
 	return r
+}
+
+// DozeOf returns the Doze of the context's Rounds, or nil.
+func DozeOf(ctx context.Context) *Doze {
+	if r := RoundsOf(ctx); r != nil {
+		return r.Doze
+	}
+	return nil
 }
 
 // Call runs one round of each loop that has the name, one after another. It returns how many there were, and their errors.

@@ -28,6 +28,9 @@ const (
 	// CheckEvery is how often a node calls Doubt and Remember.
 	CheckEvery = 30 * time.Second
 
+	// staleAfter is how old the recorded time may be when a node acts on its clock.
+	staleAfter = 2 * CheckEvery
+
 	clockName  = "clock"
 	clockLimit = 64
 )
@@ -43,12 +46,15 @@ type Watch struct {
 	others func() (count int, skew time.Duration)        // the others' median less ours
 	path   string                                        // of the file that remembers the time
 
+	recording sync.Mutex // makes all callers of DoubtOrRecord wait for one write
+
 	mu     sync.Mutex
 	wall   time.Time
 	passed time.Duration
 	slept  time.Duration
 	jumped time.Duration // all jumps together
 	last   time.Time     // the latest that was written down
+	saved  time.Duration // passed and slept together, at the start or at the last write
 }
 
 // NewWatch begins to watch. A file that is not there, or holds no time, says nothing; one
@@ -66,6 +72,7 @@ func NewWatch(dir string, now func() time.Time, others func() (int, time.Duratio
 	}
 	w.wall, w.passed = w.read()
 	w.slept = w.asleep()
+	w.saved = w.passed + w.slept
 	text, err := nodeconfig.ReadFile(w.path, clockLimit)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read clock: %w", err)
@@ -131,9 +138,38 @@ func (w *Watch) Remember() error {
 		now = w.last
 	}
 	w.last = now
+	age := w.passed + w.slept
 	w.mu.Unlock()
+	defer w.noteSaved(age) // a disk that refuses is not asked again at every act
 	if err := atomicfile.WriteOwned(w.path, []byte(now.UTC().Format(time.RFC3339)+"\n"), 0o644); err != nil {
 		return fmt.Errorf("save clock reading: %w", err)
 	}
 	return nil
+}
+
+// DoubtOrRecord is Doubt for a node that does not call Remember while it is idle.
+//
+// SPEC: Before a seat acts on its clock, it flushes the time, unless it has done so within the last minute.
+func (w *Watch) DoubtOrRecord() error {
+	if doubt := w.Doubt(); doubt != nil || !w.isStale() {
+		return doubt
+	}
+	w.recording.Lock()
+	defer w.recording.Unlock()
+	if w.isStale() {
+		_ = w.Remember() // the loop reports a failure, and a full disk must not stop deletions
+	}
+	return nil
+}
+
+func (w *Watch) isStale() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.passed+w.slept-w.saved >= staleAfter
+}
+
+func (w *Watch) noteSaved(age time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.saved = age
 }

@@ -38,6 +38,7 @@ type Server struct {
 	OnDamaged  func(vault ident.CID) // called when a release cannot be read; may be nil
 
 	OnCharter func(vault ident.CID) // called when another charter has come into force; may be nil
+	OnNews    func()                // called after that too, and when a request or an opinion was accepted; may be nil
 
 	MaxCharterBytes int // of one network's unlisted vaults; 0 for the default
 }

@@ -24,12 +24,27 @@ var (
 
 // Request implements ledgerrpc.Docket.
 func (l *Server) Request(ctx context.Context, vault ident.CID, request, successor ident.Signed) error {
-	return l.use(ctx, vault, func(p *volume.Stores) error { return p.Member.Request(vault, request, successor) })
+	return l.useForNews(ctx, vault, func(p *volume.Stores) error { return p.Member.Request(vault, request, successor) })
 }
 
 // Opine implements ledgerrpc.Docket.
 func (l *Server) Opine(ctx context.Context, vault ident.CID, stance ledger.Stance, opinion ident.Signed) error {
-	return l.use(ctx, vault, func(p *volume.Stores) error { return p.Member.Opine(vault, stance, opinion) })
+	return l.useForNews(ctx, vault, func(p *volume.Stores) error { return p.Member.Opine(vault, stance, opinion) })
+}
+
+// useForNews is use for a change that the vault's owner should soon hear of.
+func (l *Server) useForNews(ctx context.Context, vault ident.CID, change func(p *volume.Stores) error) error {
+	err := l.use(ctx, vault, change)
+	if err == nil {
+		l.tellNews()
+	}
+	return err
+}
+
+func (l *Server) tellNews() {
+	if l.OnNews != nil {
+		l.OnNews()
+	}
 }
 
 // Cases implements ledgerrpc.Docket.

@@ -118,6 +118,7 @@ func (l *Server) watchCharter(p *volume.Stores, vault ident.CID) func() {
 			return
 		}
 		l.behind(vault) // the members that it leaves out are asked soon, and false entries are found
+		l.tellNews()
 		if l.OnCharter != nil {
 			l.OnCharter(vault)
 		}

@@ -78,6 +78,8 @@ func (d *Demand) Serves(name string) bool {
 
 // Await returns when all seats run that can.
 func (d *Demand) Await(ctx context.Context) error {
+	called, _ := d.lock(ctx, wakeLock, 0) // another command may be calling already
+	defer called()
 	var troubles []error
 	var waking time.Time // until then, a seat whose disk has just woken may not be ready
 	if l, err := d.Layout(); err == nil {

@@ -25,6 +25,9 @@ func CheckFolder(l seats.Layout, f seats.Folder) error {
 	return checkFolderWithin(l, f, stall.SpinUp)
 }
 
+// GlanceAt is CheckFolder for a caller that does not wait for a silent disk.
+func GlanceAt(l seats.Layout, f seats.Folder) error { return checkFolderWithin(l, f, stall.Glance) }
+
 func checkFolderWithin(l seats.Layout, f seats.Folder, patience time.Duration) error {
 	l.Folders = slices.Clone(l.Folders) // the look may outlast this call
 	_, err := seats.Ask(l, f, patience, func() (struct{}, error) { return struct{}{}, findFolder(l, f) })

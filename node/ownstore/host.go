@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/bg"
@@ -36,14 +37,18 @@ const beat = 3 * time.Second
 // host runs all seats whose folders are present, until ctx ends, the home loses its store, or done reports true.
 // The caller holds hostLock.
 func (s Store) host(ctx context.Context, done func() bool) {
-	if bg.RoundsOf(ctx) == nil {
-		ctx = bg.WithRounds(ctx, &bg.Rounds{Beat: beat})
-	}
+	ctx = withRounds(ctx)
+	rule := &sleeper{doze: bg.DozeOf(ctx), started: time.Now()}
 	all, accounts := make([]*worker, seats.Count), s.accounts()
 	defer fan.Each(all, fan.All, (*worker).stop)
 	var gauged time.Time
 	held := identify(s.file(hostLock))
-	for held.isAt(s.file(hostLock)) && !done() {
+	hasEnded := false
+	hosts := func() bool { // done is not asked again once it has said so
+		hasEnded = hasEnded || !held.isAt(s.file(hostLock)) || done()
+		return !hasEnded
+	}
+	for hosts() {
 		l, err := s.Layout()
 		if errors.Is(err, seats.ErrNone) {
 			return
@@ -63,6 +68,9 @@ func (s Store) host(ctx context.Context, done func() bool) {
 		if !nextLook(ctx) {
 			return
 		}
+		if err == nil {
+			s.sleepIfIdle(ctx, rule, l, all, hosts)
+		}
 	}
 }
 
@@ -81,6 +89,8 @@ type runner struct {
 	store    Store
 	index    int
 	accounts *diskshare.Accounts
+
+	node atomic.Pointer[node.Node] // nil while it is stopped; the host reads it
 
 	end     func()       // nil while the node is stopped
 	lock    fileIdentity // of the node's folder
@@ -150,7 +160,10 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 		return err
 	}
 	ctx, cancel := context.WithCancel(p2p.WithStarter(ctx, nil))
-	n, err := node.Open(ctx, l.NodeDir(seat), node.Options{Now: s.Now, Log: log, Home: s.Home, Orders: s.ordersOf(l, seat), Accounts: r.accounts, LocalSockets: true})
+	n, err := node.Open(ctx, l.NodeDir(seat), node.Options{
+		Now: s.Now, Log: log, Home: s.Home, Orders: s.ordersOf(l, seat), Accounts: r.accounts,
+		LocalSockets: true, OnNews: s.noteNews,
+	})
 	if err != nil {
 		cancel()
 		return err
@@ -161,7 +174,9 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 			log.Warn("the node has not stopped cleanly", "error", err)
 		}
 	})
+	r.node.Store(n)
 	r.end = func() {
+		r.node.Store(nil)
 		cancel()
 		running.Wait()
 		if checkFolderWithin(l, l.FolderOf(seat), stall.Glance) == nil {

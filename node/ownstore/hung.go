@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/fan"
 	"holdfast/internal/system/stall"
+	"holdfast/node"
 	"holdfast/store/seats"
 )
 
@@ -60,12 +62,13 @@ type worker struct {
 	next   chan seats.Layout // the newest that it has not seen
 	cancel func()
 	ended  chan struct{}
+	node   *atomic.Pointer[node.Node] // of its runner
 }
 
 // work starts a worker, which waits for the seat's earlier one if there is any.
 func (r *runner) work(ctx context.Context, l seats.Layout, earlier *worker) *worker {
 	ctx, cancel := context.WithCancel(ctx)
-	w := &worker{l, l.FolderOf(l.Seats[r.index]), make(chan seats.Layout, 1), cancel, make(chan struct{})}
+	w := &worker{l, l.FolderOf(l.Seats[r.index]), make(chan seats.Layout, 1), cancel, make(chan struct{}), &r.node}
 	go func() {
 		defer close(w.ended)
 		defer r.stop()

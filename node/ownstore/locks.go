@@ -21,6 +21,8 @@ const (
 	serviceLock = "service.lock" // of a process that will run them as soon as it can
 	usersLock   = "users.lock"   // shared by all that are using the nodes
 	changeLock  = "change.lock"  // of the one process that changes the layout
+	asleepLock  = "asleep.lock"  // of the host, while the store sleeps
+	wakeLock    = "wake.lock"    // asks the host to look at the folders
 	stopLock    = "stop.lock"    // asks the process of Serve to end
 )
 

@@ -30,7 +30,7 @@ func (s Store) Serve(ctx context.Context) error {
 	s.endRest()
 	var reporting sync.WaitGroup
 	defer reporting.Wait()
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(withRounds(ctx))
 	defer cancel()
 	reporting.Go(func() { s.reportSight(ctx) })
 	for !s.isToStop() {

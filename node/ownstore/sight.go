@@ -21,6 +21,9 @@ const noticeWithin = 5 * lookEvery
 func (s Store) reportSight(ctx context.Context) {
 	defer s.noteUnseen(nil)
 	for looks := true; looks; looks = nextLook(ctx) {
+		if bg.DozeOf(ctx).IsAsleep() {
+			continue
+		}
 		if l, err := s.Layout(); err == nil {
 			s.noteUnseen(slices.DeleteFunc(slices.Clone(l.Folders), func(f seats.Folder) bool {
 				err := checkFolderWithin(l, f, stall.Glance)

@@ -65,3 +65,15 @@ func (w *Steward) Status() RepairStatus {
 	}
 	return s
 }
+
+// IsDone reports whether the last plans have found nothing to repair or to move, for this node or for any other.
+func (w *Steward) IsDone() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, q := range w.queues {
+		if q.left+q.outlook.Damaged+q.outlook.Leaving > 0 {
+			return false
+		}
+	}
+	return true
+}
