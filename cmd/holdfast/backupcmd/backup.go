@@ -139,6 +139,9 @@ func streamConfig(ctx context.Context, a *cli.App, b backuprun.Backup, f backupf
 	if len(f.ReadFrom) > 0 {
 		return b, nothing, exit.Usagef("%s cannot be used with %s: a stream has no folder", f.Origin.Name("read-from"), f.Origin.Name("stdin-name"))
 	}
+	if f.Command || isPipe(a.In) {
+		a.ShareTerminal()
+	}
 	b.Name, b.Stream = f.StdinName, a.In
 	if !f.Command {
 		if len(f.Args) > 0 {
@@ -157,6 +160,16 @@ func streamConfig(ctx context.Context, a *cli.App, b backuprun.Backup, f backupf
 	}
 	b.Stream = s
 	return b, s.stop, nil
+}
+
+// isPipe reports whether another program writes the input.
+func isPipe(in io.Reader) bool {
+	f, isFile := in.(fs.File)
+	if !isFile {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && !info.Mode().IsRegular()
 }
 
 // commandStream is a command's output; its failure is an error at the end of the

@@ -53,6 +53,9 @@ func PutCommand(a *cli.App) *cobra.Command {
 
 func openObject(a *cli.App, arg string) (io.ReadCloser, string, error) {
 	if arg == "-" {
+		if isPipe(a.In) {
+			a.ShareTerminal()
+		}
 		return io.NopCloser(a.In), "stdin", nil
 	}
 	info, err := os.Stat(arg) // before it is opened: a pipe without a writer would hold us up

@@ -80,6 +80,7 @@ type App struct {
 
 	reading   chan keystrokes // a read of the terminal that has not returned yet; see ReadKeys
 	toldCount atomic.Int64
+	isShared  atomic.Bool // see ShareTerminal; only that of the outermost app counts
 }
 
 // sharedSession stands for atomic.Pointer[vault.Session]. With that type, every importer would compile a wrapper for
@@ -113,6 +114,19 @@ func Version() string { return version.String() }
 func Terminal(w any) bool {
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// ShareTerminal notes that another program may write to the terminal from now on, such as a dump that asks for a password.
+func (a *App) ShareTerminal() { a.outermost().isShared.Store(true) }
+
+// MayRedraw reports whether standard error is a terminal on which all that this command erases is its own.
+func (a *App) MayRedraw() bool { return Terminal(a.Err) && !a.outermost().isShared.Load() }
+
+func (a *App) outermost() *App {
+	for a.outer != nil {
+		a = a.outer
+	}
+	return a
 }
 
 // Inner returns the app for a command that this one runs, with the same output.

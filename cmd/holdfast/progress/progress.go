@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -27,8 +28,8 @@ type Stage struct {
 	OfCopy bool   // it waits for an off-site copy, and not for nodes
 }
 
-// Bar redraws bars on a terminal, writes a line now and then into a pipe, and
-// JSON lines where those are wanted.
+// Bar redraws bars on a terminal, and writes JSON lines where those are wanted. Into a pipe, and on a terminal that it
+// shares with another program, it writes a line now and then.
 type Bar struct {
 	App    *cli.App
 	stages []Stage
@@ -50,6 +51,8 @@ const (
 	drawEvery = 200 * time.Millisecond
 	jsonEvery = 250 * time.Millisecond
 	PipeEvery = 30 * time.Second
+	// sharedEvery is for a terminal that another program writes to.
+	sharedEvery = 5 * time.Second
 )
 
 // Start begins to show progress; the caller ends it with Close. Extend, if not nil, returns a message
@@ -96,8 +99,10 @@ func (p *Bar) run(ctx context.Context) {
 	switch {
 	case p.App.JSON:
 		every = jsonEvery
-	case cli.Terminal(p.App.Err):
+	case p.App.MayRedraw():
 		every = drawEvery
+	case cli.Terminal(p.App.Err):
+		every = sharedEvery
 	}
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -123,8 +128,10 @@ func (p *Bar) Show() {
 	switch {
 	case p.App.JSON:
 		p.emit()
-	case cli.Terminal(p.App.Err):
+	case p.App.MayRedraw():
 		p.draw()
+	case cli.Terminal(p.App.Err):
+		p.printIfMoved()
 	default:
 		p.printLine()
 	}
@@ -225,6 +232,18 @@ func (p *Bar) rows(width int) (n int) {
 		n += max(1, (columns+width-1)/width)
 	}
 	return n
+}
+
+// printIfMoved stays silent while nothing happens, since the other program may be waiting for an answer.
+func (p *Bar) printIfMoved() {
+	p.mu.Lock()
+	all := p.figures()
+	hasMoved := slices.ContainsFunc(all, func(f figures) bool { return f.done > 0 && f.still < sharedEvery })
+	isWorthLine := hasMoved || p.silence(all) != ""
+	p.mu.Unlock()
+	if isWorthLine {
+		p.printLine()
+	}
 }
 
 func (p *Bar) printLine() {
