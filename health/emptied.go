@@ -19,9 +19,13 @@ const (
 	KeepRulesSkipped = "its keep rules were skipped, so nothing was held or deleted"
 )
 
+// FirstStep stands between the cause of a job's failure and its hint.
+const FirstStep = "; first: "
+
 // OnlyEmptied reports whether a job's last run has failed for no other reason than an emptied path.
 func OnlyEmptied(s jobs.State) bool {
-	return s.Result() == jobs.Failed && strings.TrimSuffix(s.Error, "; "+KeepRulesSkipped) == SavedButEmptied
+	cause, _, _ := strings.Cut(s.Error, FirstStep)
+	return s.Result() == jobs.Failed && strings.TrimSuffix(cause, "; "+KeepRulesSkipped) == SavedButEmptied
 }
 
 func (f *Facts) findEmptied(ctx context.Context, s *vault.Session) {

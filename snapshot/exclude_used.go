@@ -132,6 +132,9 @@ func PatternFrom(dir, pattern string) string {
 	return out + strings.TrimLeft(rest, "/")
 }
 
+// PatternOf returns the pattern that matches one absolute path.
+func PatternOf(path string) string { return literal.Replace(PathIn(path)) }
+
 // literal writes a name as a pattern that matches it alone.
 var literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
 

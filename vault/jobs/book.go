@@ -133,7 +133,7 @@ func (b Book) SetStranded(job string, ids []string) error {
 
 // Remove drops a job's records, and so its alarms. The locks stay: a run may hold them.
 func (b Book) Remove(job string) (failed error) {
-	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, lateFile, retryFile, afterDueFile, logFile, setupFile} {
+	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, unmountedFile, lateFile, retryFile, afterDueFile, logFile, setupFile} {
 		if err := linkguard.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, err)
 		}
@@ -142,7 +142,7 @@ func (b Book) Remove(job string) (failed error) {
 }
 
 func (b Book) lock(job string) *lockfile.Lock {
-	return lockfile.New(filepath.Join(b.dir, job, lockFile))
+	return b.lockNamed(job, lockFile)
 }
 
 // Run is a run that has begun. The system frees its lock when the process ends, which is how a killed one shows.

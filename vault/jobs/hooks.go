@@ -19,6 +19,9 @@ type Work struct {
 	// Turn waits until no other command writes to the vault, and keeps them waiting until release is called.
 	Turn           func(ctx context.Context) (release func(), err error)
 	Backup, Forget func(ctx context.Context) error
+
+	// BeforeAfter is called before the after hook, and OnStop while that hook waits in Book.AwaitRun. Both or neither are nil.
+	BeforeAfter, OnStop func(Ending)
 }
 
 // Perform is Job.Run with this machine's shell, for a caller that has begun a run. A job with a before hook keeps
@@ -42,14 +45,14 @@ func (b Book) Perform(ctx context.Context, j Job, w Work) error {
 	}}
 	if j.Value("after") != "" {
 		var undo *shell.Undo
-		ctx, undo = shell.Owe(ctx, j.hook(j.Value("after"), j.afterEnv(Failed)))
+		ctx, undo = shell.Owe(ctx, j.afterHook())
 		_ = linkguard.WriteFile(b.afterDue(j.Name), nil, 0o600) // it matters only if this process and the standby are killed
 		h.before = func(ctx context.Context, text string, env []string) error {
 			return undo.Do(ctx, j.hook(text, env))
 		}
-		h.after = func(ctx context.Context, _ string, env []string) error {
+		h.after = func(ctx context.Context, e Ending) error {
 			defer linkguard.Remove(b.afterDue(j.Name))
-			return undo.Run(ctx, env)
+			return b.runAfter(ctx, j, undo, w, e)
 		}
 	}
 	err := j.run(ctx, h, w.Backup, w.Forget)
@@ -57,6 +60,27 @@ func (b Book) Perform(ctx context.Context, j Job, w Work) error {
 		return errors.Join(ErrSignal, err)
 	}
 	return err
+}
+
+// runAfter runs the after hook, whatever the work around it does.
+func (b Book) runAfter(ctx context.Context, j Job, undo *shell.Undo, w Work, e Ending) error {
+	var fault error
+	guarded := func(step func(Ending)) func() {
+		return func() { fault = errors.Join(fault, unlessPanic(func() error { step(e); return nil })) }
+	}
+	err := withinAfterLimit(ctx, func(ctx context.Context, aside func(func())) error {
+		if w.OnStop != nil {
+			aside(guarded(w.BeforeAfter))
+			defer b.whenAsked(j.Name, func() { aside(guarded(w.OnStop)) })()
+		}
+		return undo.Run(ctx, j.afterEnv(e.result()))
+	})
+	return errors.Join(err, fault)
+}
+
+// afterHook has the variables for a run that was killed.
+func (j Job) afterHook() shell.Hook {
+	return j.hook(j.afterPrefix+j.Value("after"), j.afterEnv(Failed))
 }
 
 func (j Job) hook(text string, env []string) shell.Hook {
@@ -86,10 +110,9 @@ func (b Book) Finish(ctx context.Context, job string, load func() (Job, error)) 
 	if err != nil {
 		return true, err
 	}
-	ctx, undo := shell.Owe(ctx, j.hook(j.Value("after"), j.afterEnv(Failed)))
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterLimit)
-	defer cancel()
-	if err := hookError(ctx, "after", undo.Run(ctx, j.afterEnv(Failed))); err != nil {
+	ctx, undo := shell.Owe(ctx, j.afterHook())
+	err = withinAfterLimit(ctx, func(ctx context.Context, _ func(func())) error { return undo.Run(ctx, j.afterEnv(Failed)) })
+	if err != nil {
 		return true, AfterError{err}
 	}
 	return true, linkguard.Remove(b.afterDue(job))

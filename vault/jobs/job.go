@@ -21,6 +21,8 @@ type Job struct {
 	Schedule   Schedule      // zero if it has none
 	Timeout    time.Duration // zero for no limit
 	settings   map[string]Setting
+
+	afterPrefix string // see WithAfterPrefix
 }
 
 // Setting is a key's value in force.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"sync"
 	"time"
 )
 
@@ -20,6 +21,14 @@ var (
 	ErrTimeout = errors.New("the job did not end within its timeout")
 	ErrSignal  = errors.New("the job was stopped by a signal")
 )
+
+// HookError is an ErrHook with the hook's name.
+type HookError struct {
+	error
+	Name string // before or after
+}
+
+func (e HookError) Unwrap() error { return e.error }
 
 // AfterError is the failure of the after hook: what the before hook stopped may still be stopped.
 type AfterError struct{ error }
@@ -43,12 +52,18 @@ type Steps struct {
 func (j Job) Run(ctx context.Context, s Steps) error {
 	ctx, cancel := j.limited(ctx)
 	defer cancel()
-	return j.run(ctx, hooks{s.Shell, s.Shell}, s.Backup, s.Forget)
+	after := func(ctx context.Context, e Ending) error {
+		return withinAfterLimit(ctx, func(ctx context.Context, _ func(func())) error {
+			return s.Shell(ctx, j.Value("after"), j.afterEnv(e.result()))
+		})
+	}
+	return j.run(ctx, hooks{s.Shell, after}, s.Backup, s.Forget)
 }
 
 // hooks run a job's two shell commands. Each is called only if the job has that command.
 type hooks struct {
-	before, after func(ctx context.Context, command string, env []string) error
+	before func(ctx context.Context, command string, env []string) error
+	after  func(ctx context.Context, e Ending) error
 }
 
 // SPEC: They are skipped if a hook or the backup has failed, unless the backup only lacks files that it could not read,
@@ -57,42 +72,61 @@ func (j Job) run(ctx context.Context, h hooks, backup, forget func(context.Conte
 	err := j.timedOut(ctx, unlessPanic(func() error {
 		if before := j.Value("before"); before != "" {
 			if err := h.before(ctx, before, j.hookEnv()); err != nil {
-				return hookError(ctx, "before", err)
+				return hookError("before", err, ctx.Err())
 			}
 		}
 		return backup(ctx)
 	}))
-	if after := j.Value("after"); after != "" {
-		result := OK
-		if err != nil {
-			result = Failed
+	isSaved := err == nil || errors.As(err, new(UnreadError))
+	keep := sync.OnceValue(func() error {
+		if !isSaved || !j.Keeps() {
+			return nil
 		}
-		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterLimit)
-		defer cancel()
-		if failed := hookError(cleanup, "after", h.after(cleanup, after, j.afterEnv(result))); failed != nil {
+		return j.timedOut(ctx, unlessPanic(func() error { return forget(ctx) }))
+	})
+	if j.Value("after") != "" {
+		if failed := h.after(ctx, Ending{Failure: err, Keep: func() { _ = keep() }}); failed != nil {
 			return errors.Join(err, AfterError{failed})
 		}
 	}
-	if err != nil && !errors.As(err, new(UnreadError)) || !j.Keeps() {
-		return err
-	}
-	if failed := j.timedOut(ctx, forget(ctx)); failed != nil {
+	if failed := keep(); failed != nil {
 		return errors.Join(fmt.Errorf("the backup is saved, but its keep rules failed: %w", failed), err)
 	}
 	return err
 }
 
-func (j Job) hookEnv() []string { return []string{"HOLDFAST_JOB=" + j.Name} }
-
-func (j Job) afterEnv(r Result) []string {
-	return append(j.hookEnv(), "HOLDFAST_JOB_RESULT="+string(r))
+// withinAfterLimit runs the after hook, even if ctx has ended. The time of work that is given to aside does not count.
+func withinAfterLimit(ctx context.Context, hook func(ctx context.Context, aside func(work func())) error) error {
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer cancel(nil)
+	limit := time.AfterFunc(afterLimit, func() { cancel(context.DeadlineExceeded) })
+	defer limit.Stop()
+	err := hook(ctx, func(work func()) {
+		limit.Stop()
+		defer limit.Reset(afterLimit)
+		work()
+	})
+	return hookError("after", err, context.Cause(ctx))
 }
 
-func hookError(ctx context.Context, name string, err error) error {
+// The variables of hooks. Only the after hook has the result.
+const (
+	EnvJob    = "HOLDFAST_JOB"
+	EnvResult = "HOLDFAST_JOB_RESULT"
+)
+
+func (j Job) hookEnv() []string { return []string{EnvJob + "=" + j.Name} }
+
+func (j Job) afterEnv(r Result) []string {
+	return append(j.hookEnv(), EnvResult+"="+string(r))
+}
+
+// hookError takes the hook's error, and that of its context.
+func hookError(name string, err, ended error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("the %s %w: %w", name, ErrHook, errors.Join(err, ctx.Err()))
+	return HookError{fmt.Errorf("the %s %w: %w", name, ErrHook, errors.Join(err, ended)), name}
 }
 
 // unlessPanic makes an error of a fault in the program, so that the after hook and the alarm still follow.

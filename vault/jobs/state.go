@@ -32,10 +32,11 @@ type State struct {
 	Setup
 	Timer
 	Runs
-	Unread   error
-	Stranded []string // see Book.SetStranded
-	Undumped []Server // see Book.SetUndumped
-	AfterDue bool     // the last run was killed between its hooks; see Book.Finish
+	Unread    error
+	Stranded  []string // see Book.SetStranded
+	Undumped  []Server // see Book.SetUndumped
+	Unmounted []string // see Book.SetUnmounted
+	AfterDue  bool     // the last run was killed between its hooks; see Book.Finish
 
 	// Reconfigured says that the job's file has changed since Stranded was recorded, so its rules may keep those now.
 	Reconfigured bool
@@ -69,9 +70,10 @@ func (b Book) State(job string, now time.Time) (s State, known bool) {
 		return s, false
 	}
 	s.Unread = errors.Join(b.read(job, setupFile, &s.Setup), b.read(job, timerFile, &s.Timer), b.readRuns(job, &s.Runs))
-	_ = b.read(job, strandedFile, &s.Stranded) // the next run writes it again
-	_ = b.read(job, undumpedFile, &s.Undumped) // the next run writes it again
-	_ = b.read(job, blockedFile, &s.blocked)   // the next blocked start writes it again
+	_ = b.read(job, strandedFile, &s.Stranded)   // the next run writes it again
+	_ = b.read(job, undumpedFile, &s.Undumped)   // the next run writes it again
+	_ = b.read(job, unmountedFile, &s.Unmounted) // the next run writes it again
+	_ = b.read(job, blockedFile, &s.blocked)     // the next blocked start writes it again
 	s.Reconfigured = len(s.Stranded) > 0 && isNewer(s.File, filepath.Join(b.dir, job, strandedFile))
 	s.AfterDue = !s.Open && b.owesAfter(job)
 	return s, s.Unread != nil || s.File != "" || !s.Schedule.IsZero() || !s.Started.IsZero()

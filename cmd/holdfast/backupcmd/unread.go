@@ -47,18 +47,35 @@ func tellUnreadFile(a *cli.App, s snapshot.Stats, list []snapshot.Unread) error 
 	}
 	switch {
 	case missing > 0:
-		return exit.WithHint(notify.WithCause(errUnread, firstUnread(list)), exit.Unread, unreadHint(list))
+		return SourcesError{exit.WithHint(notify.WithCause(errUnread, firstUnread(list)), exit.Unread, unreadHint(list)), missingPaths(list)}
 	case s.Unread > 0:
 		return exit.WithHint(errAttributes, exit.Unread, "run the same command as root, or as the owner of the files")
 	}
 	return nil
 }
 
+// SourcesError is the failure of a backup that lacks some of its sources.
+type SourcesError struct {
+	error
+	Paths []string // the first of them
+}
+
+func (e SourcesError) Unwrap() error { return e.error }
+
+func missingPaths(list []snapshot.Unread) (paths []string) {
+	for _, u := range list {
+		if !u.Attributes {
+			paths = append(paths, string(u.Path))
+		}
+	}
+	return paths
+}
+
 func unreadHint(list []snapshot.Unread) string {
 	if slices.ContainsFunc(list, func(u snapshot.Unread) bool { return u.Error == stall.ErrNoAnswer.Error() }) {
 		return "bring the mount back, or exclude it; then run the same command again"
 	}
-	return "make them readable and run the same command again"
+	return "bring them back or make them readable, and run the same command again"
 }
 
 // firstUnread names the first missing files for an alarm.

@@ -99,7 +99,7 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 	}
 	if errors.Is(err, requests.ErrNeedsOwner) {
 		return exit.WithHint(needsWords{err}, exit.NoRight, "add --phrase-file KIT, which starts the cooling-off period"+
-			prose.Mark(!cli.NeedsNoWait(s), "; for a nightly job, "+hintAppoint))
+			prose.Mark(!cli.NeedsNoWait(s), "; for a nightly job, "+HintAppoint))
 	}
 	if errors.Is(err, requests.ErrHeld) {
 		return exit.WithHint(err, exit.Forbidden, "nothing can delete it before then; holdfast hold list shows all holds")

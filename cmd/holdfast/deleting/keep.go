@@ -10,7 +10,8 @@ import (
 	"holdfast/vault/jobs"
 )
 
-const hintAppoint = "appoint guardians: holdfast vault change --guardian A.pub --guardian B.pub --threshold 2 --phrase-file FILE"
+// HintAppoint says how a vault gets guardians, with whom a job can delete.
+const HintAppoint = "appoint guardians: holdfast vault change --guardian A.pub --guardian B.pub --threshold 2 --phrase-file FILE"
 
 // KeepRules is what a job's forget would do, in its vault as this machine has last seen it.
 type KeepRules struct {
@@ -25,7 +26,7 @@ func (r KeepRules) Check(j jobs.Job) error {
 	switch expires := r.Charter.Expiry != (ledger.Expiry{}); {
 	case !expires && len(r.Charter.Guardians) == 0:
 		return exit.WithHint(fmt.Errorf("job %s: its keep rules can never delete, because the vault has neither guardians nor routine expiry", j.Name),
-			exit.Config, "remove keep from "+j.File+", or "+hintAppoint+stale)
+			exit.Config, "remove keep from "+j.File+", or "+HintAppoint+stale)
 	case expires && r.Hold && !r.Charter.Upgraded():
 		return exit.WithHint(fmt.Errorf("job %s: keep.hold: %w", j.Name, vault.ErrNoHolds), exit.Config, HintUpgrade+stale)
 	}

@@ -15,6 +15,10 @@ func (e *examination) folders(ctx context.Context, store situation.Store) {
 	if len(store.Folders) == 0 {
 		return
 	}
+	if by, isAway := thisstore.UnmountedBy(e.a, e.vault); isAway {
+		e.good("store", "job %s keeps the disk with %s unmounted between its runs", by.Name, prose.Some(by.Unmounted))
+		return
+	}
 	if store.HasFault() {
 		_ = thisstore.CheckSight(ctx, e.a) // the second look finds the same
 		store = situation.OfProfile(e.home, e.vault)

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/releasecmd"
+	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health"
 	"holdfast/internal/notify"
@@ -155,6 +156,10 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 	return recordRun(ctx, a, f.book, s, jobs.Recording{
 		Counts: counts, Work: func() error { return runJob(o.withPriority(ctx, j), a, f.book, j, counts) },
 		Await: func() {
+			if o.wait <= 0 || watchStore(a, f.book, j).mayMount() {
+				return
+			}
+			defer thisstore.Release(ctx)                 // while this job waits for its turn, another may have to stop the store
 			if p, err := awaitedProfile(j); err == nil { // otherwise the backup says why
 				unattended.AwaitVault(ctx, a, lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, o.wait)
 			}
@@ -294,7 +299,11 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 	}
 	disks := watchDisks(a, j)
 	defer disks.warnOfMissed()
-	err = book.Perform(ctx, j, jobs.Work{
+	if j.Value("before") != "" { // it may leave a program running
+		a.ShareTerminal()
+	}
+	store := watchStore(a, book, j)
+	err = book.Perform(ctx, store.prepared(j), store.steps(ctx, jobs.Work{
 		Turn: func(ctx context.Context) (func(), error) { return keepTurn(ctx, a, j) },
 		Backup: func(ctx context.Context) error {
 			defer disks.release(ctx)
@@ -304,24 +313,29 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 			if isMoving { // the history is not there yet
 				return nil
 			}
-			if !ownVault { // an archive may hold copies with the job's tag
-				a.Warn("the keep rules of job %s are skipped in another vault", j.Name)
-				return nil
-			}
-			rules, err := readRules(a, j)
-			if err != nil {
-				return err
-			}
-			return rules.Apply(ctx, "keep rules of job "+j.Name)
+			return applyRules(ctx, a, j, ownVault)
 		},
-	})
+	}))
+	store.record(err)
 	if err != nil {
-		return explainRun(ctx, a, j, err)
+		return store.explain(explainRun(ctx, a, j, err))
 	}
 	if ownVault {
 		pingJob(ctx, a, j, "notify.ping-success")
 	}
 	return nil
+}
+
+func applyRules(ctx context.Context, a *cli.App, j jobs.Job, ownVault bool) error {
+	if !ownVault { // an archive may hold copies with the job's tag
+		a.Warn("the keep rules of job %s are skipped in another vault", j.Name)
+		return nil
+	}
+	rules, err := readRules(a, j)
+	if err != nil {
+		return err
+	}
+	return rules.Apply(ctx, "keep rules of job "+j.Name)
 }
 
 // explainRun gives the failure of a job's work its exit code and its hint.
@@ -335,17 +349,15 @@ func explainRun(ctx context.Context, a *cli.App, j jobs.Job, err error) error {
 			err = exit.WithHint(err, exit.Failed, hintAfterFailed+j.Name)
 		}
 		return exit.InterruptedError{Err: err}
-	case errors.Is(err, jobs.ErrTimeout):
-		return exit.WithHint(err, exit.Failed, "run the job again, or raise timeout in "+j.File)
-	case errors.Is(err, jobs.ErrHook):
-		return exit.WithHint(err, exit.Failed, "see the hook's output above; fix the cause, then: holdfast run "+j.Name)
+	case errors.Is(err, jobs.ErrTimeout), errors.Is(err, jobs.ErrHook):
+		return forJob(j, exit.WithHint(err, exit.Failed, ""))
 	case j.Keeps() && !errors.As(err, new(jobs.UnreadError)) && slices.Contains([]exit.Kind{exit.Unread, exit.Below}, exit.Explain(err).Exit):
 		const skipped = health.KeepRulesSkipped
-		return notify.WithCause(err, strings.TrimPrefix(notify.Cause(err)+"; "+skipped, "; "))
+		err = notify.WithCause(err, strings.TrimPrefix(notify.Cause(err)+"; "+skipped, "; "))
 	case exit.Explain(err).Exit == exit.Usage:
 		return misconfigured(j, err)
 	}
-	return err
+	return forJob(j, err)
 }
 
 func readRules(a *cli.App, j jobs.Job) (*releasecmd.JobRules, error) {

@@ -16,7 +16,7 @@ func finishJob(ctx context.Context, a *cli.App, book jobs.Book, file, name strin
 		if err != nil {
 			return jobs.Job{}, err
 		}
-		return all[0], checkName(book, all[0])
+		return watchStore(a, book, all[0]).prepared(all[0]), checkName(book, all[0])
 	})
 	if errors.Is(err, jobs.ErrHook) {
 		return exit.WithHint(err, exit.Failed, hintAfterFailed+name)

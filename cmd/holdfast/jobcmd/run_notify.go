@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/cmd/holdfast/watchcmd"
 	"holdfast/health"
@@ -69,7 +70,7 @@ func withCurrentRoutes(s jobs.State, config string) jobs.State {
 func describeFailure(a *cli.App) func(error) string {
 	return func(failed error) string {
 		store := a.Situation()
-		return failureText(failed, store.Alone || store.Elsewhere)
+		return a.Hints.Complete(failureText(failed, store.Alone || store.Elsewhere))
 	}
 }
 
@@ -113,7 +114,8 @@ func adviceText(failed error, hint string) string {
 	if stuck := (cli.StuckError{}); errors.As(failed, &stuck) {
 		return "; " + stuck.Plan().String()
 	}
-	return prose.Mark(subjectOf(exit.Explain(failed).Exit) != "", "; first: "+hint)
+	isNeeded := subjectOf(exit.Explain(failed).Exit) != "" || isWorthAlarm(failed)
+	return prose.Mark(isNeeded, health.FirstStep+wholeHint(failed, hint))
 }
 
 // findDiskAdvice returns adviceText for a failure that a faulty folder of the store has caused.
@@ -122,7 +124,7 @@ func findDiskAdvice(a *cli.App) func(error) string {
 		if !errors.As(failed, new(cli.FolderError)) || !a.Situation().HasFault() {
 			return ""
 		}
-		return adviceText(failed, exit.Explain(failed).Hint)
+		return a.Hints.Complete(adviceText(failed, exit.Explain(failed).Hint))
 	}
 }
 
@@ -217,17 +219,47 @@ func newsRoutes(book jobs.Book, s jobs.Setup) []notify.Route {
 // forwardNews sends the requests, charter changes and drill alarms of the jobs' vaults. A vault that
 // cannot be reached is a warning; the error is that of the routes.
 func forwardNews(ctx context.Context, a *cli.App, book jobs.Book, all ...jobs.State) (failed error) {
+	routes := newsRoutesByVault(book, all)
+	for _, vault := range slices.Sorted(maps.Keys(routes)) {
+		if _, isAway := thisstore.UnmountedBy(a, vault); !isAway {
+			_, err := forwardNewsOf(ctx, a, vault, routes[vault])
+			failed = errors.Join(failed, err)
+		}
+	}
+	return failed
+}
+
+// checkVaults is forwardNews for the hourly check, which lets a store sleep.
+func checkVaults(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.State) (failed error) {
+	routes := newsRoutesByVault(book, all)
+	for _, vault := range slices.Sorted(maps.Keys(routes)) {
+		check := thisstore.BeginCheck(a, "jobs", vault)
+		if check.SparesSleep(ctx) {
+			continue
+		}
+		isSeen, err := forwardNewsOf(ctx, a, vault, routes[vault])
+		if isSeen && err == nil {
+			check.Done()
+		}
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
+
+func newsRoutesByVault(book jobs.Book, all []jobs.State) map[string][]notify.Route {
 	routes := map[string][]notify.Route{}
 	for _, s := range all {
 		routes[s.Vault] = unattended.AddRoutes(routes[s.Vault], newsRoutes(book, s.Setup))
 	}
-	for _, vault := range slices.Sorted(maps.Keys(routes)) {
-		unseen, err := watchcmd.ForwardNews(ctx, a, vault, routes[vault])
-		if failed = errors.Join(failed, err); unseen != nil {
-			a.Warn("%v", unseen)
-		}
+	return routes
+}
+
+func forwardNewsOf(ctx context.Context, a *cli.App, vault string, routes []notify.Route) (isSeen bool, _ error) {
+	unseen, err := watchcmd.ForwardNews(ctx, a, vault, routes)
+	if unseen != nil {
+		a.Warn("%v", unseen)
 	}
-	return failed
+	return unseen == nil && ctx.Err() == nil, err
 }
 
 // routesToTest returns a job's routes, its monitor's log, and the routes of its vault's news.

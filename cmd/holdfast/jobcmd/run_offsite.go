@@ -47,7 +47,12 @@ func copyAfterCheck(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.
 		if err != nil || thisstore.Rests(a, vault) {
 			continue
 		}
+		check := thisstore.BeginCheck(a, "copies", name)
+		if check.SparesSleep(ctx) && !hasStaleCopy(vault, thisstore.LastEntry(a)) {
+			continue
+		}
 		failed, stopped := offsitecmd.Update(ctx, a, name)
+		check.Done()
 		if stopped { // the next vault's copy may be on the same disk
 			return
 		}
@@ -61,10 +66,35 @@ func copyAfterCheck(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.
 	}
 }
 
+// hasStaleCopy reports whether a copy that may be within reach is older than a backup, or than the last that a command has noted.
+func hasStaleCopy(vault string, backup time.Time) bool {
+	h, homeless := cli.Home()
+	id, noVault := ident.ParseCID(vault)
+	if homeless != nil || noVault != nil {
+		return false
+	}
+	for _, name := range health.Profiles(h, id) {
+		p, _ := h.Load(name) // it was listed by its content
+		book := destination.Open(h, p)
+		records, _ := book.List() // status tells of those that cannot be read
+		if slices.ContainsFunc(records, func(r destination.Record) bool {
+			isAway := r.Address.IsFolder() && unattended.IsAway(r.Address.Folder())
+			lacks := r.Complete.Before(book.Stored()) || r.Complete.Before(backup)
+			return lacks && !isAway
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
 func copyOffsite(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State) {
 	h, noHome := cli.Home()
 	vault, noVault := ident.ParseCID(s.Vault)
 	if noHome != nil || noVault != nil { // the run has said why
+		return
+	}
+	if _, isAway := thisstore.UnmountedBy(a, s.Vault); isAway {
 		return
 	}
 	failed := false

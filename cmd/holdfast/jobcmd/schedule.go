@@ -111,7 +111,7 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 				err = errors.Join(err, s.Unread, tellJob(c.Context(), f.book, all[i]))
 			}
 			awake := slices.DeleteFunc(slices.Clone(all), func(s jobs.State) bool { return thisstore.Rests(a, s.Vault) })
-			err = errors.Join(err, forwardNews(c.Context(), a, f.book, awake...))
+			err = errors.Join(err, checkVaults(c.Context(), a, f.book, awake))
 			if retryJobs(c.Context(), a, f.book, all) {
 				all = f.book.Look(a.Clock())
 			}

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/vaulttext"
 	"holdfast/health"
 	"holdfast/health/newstext"
@@ -58,6 +59,9 @@ func StatusCommand(a *cli.App) *cobra.Command {
 }
 
 func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics string) error {
+	if by, isAway := thisstore.UnmountedBy(a, a.VaultRef()); isAway {
+		return printUnmounted(a, by, exitCode)
+	}
 	s, standing, err := announce.SyncedOrNews(ctx, a, a.Options(), metrics)
 	if err != nil {
 		retractSafe(a, metrics)

@@ -11,7 +11,6 @@ import (
 	"holdfast/health/situation"
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
-	"holdfast/vault/local"
 )
 
 // nodes is one command line's use of the store's nodes.
@@ -47,10 +46,22 @@ func RunInside(ctx context.Context) {
 // Start returns when all seats run that can. It does nothing on a machine without a store.
 func Start(ctx context.Context) error { return p2p.StartOnDemand(ctx, "") }
 
-// Rests reports whether the owner has just stopped the store that has seats in a vault. What a timer only checks then waits.
-func Rests(a *cli.App, vault string) bool {
-	store, homeless := Of(a)
-	return homeless == nil && store.Rests() && len(situation.OfProfile(local.Home{Dir: store.Home}, vault).Folders) > 0
+// Release ends this command's use of the nodes, so that they can be stopped. They start again when they are next dialled.
+func Release(ctx context.Context) {
+	if n, ok := ctx.Value(nodesKey{}).(*nodes); ok {
+		n.close()
+	}
+}
+
+// isInUse reports whether this command has used the nodes, and so has woken them.
+func isInUse(ctx context.Context) bool {
+	n, ok := ctx.Value(nodesKey{}).(*nodes)
+	if !ok {
+		return false
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.release != nil
 }
 
 // CheckSight returns an error if the store's service cannot reach a folder that this command can. It gives the service
@@ -97,4 +108,5 @@ func (n *nodes) close() {
 	if n.demand != nil {
 		n.demand.Close()
 	}
+	n.release, n.demand = nil, nil
 }

@@ -64,7 +64,8 @@ func WatchCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			return watchEach(c.Context(), a, f, func(f WatchFlags) error {
-				if byTimer := f.once && f.wait > 0; byTimer && thisstore.Rests(a, a.VaultRef()) {
+				check, byTimer := thisstore.BeginCheck(a, "watch", a.VaultRef()), f.once && f.wait > 0
+				if byTimer && check.CanWait(c.Context()) {
 					return nil
 				}
 				w, err := newWatcher(a, f)
@@ -77,7 +78,11 @@ func WatchCommand(a *cli.App) *cobra.Command {
 				if where, err := access.Lookup(a, f.Place); err == nil {
 					unattended.AwaitVault(c.Context(), a, where, f.wait)
 				}
-				return w.run(c.Context(), f.once, f.every)
+				err = w.run(c.Context(), f.once, f.every)
+				if byTimer && err == nil {
+					check.Done()
+				}
+				return err
 			})
 		},
 	}

@@ -19,7 +19,8 @@ import (
 // cancelInTerminal kills a command that shares this process's group, and after a time limit its
 // descendants too. Ctrl-C has reached those by itself, and they may be cleaning up.
 func cancelInTerminal(ctx context.Context, p *os.Process) error {
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) && p.Signal(syscall.SIGSTOP) == nil {
+	isLate := errors.Is(errors.Join(ctx.Err(), context.Cause(ctx)), context.DeadlineExceeded)
+	if isLate && p.Signal(syscall.SIGSTOP) == nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 		defer cancel()
 		for pid := range stopDescendants(ctx, p.Pid) {

@@ -1,0 +1,114 @@
+package jobcmd
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/backupcmd"
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/deleting"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/snapshot"
+	"holdfast/vault/backuprun"
+	"holdfast/vault/deletion/requests"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+)
+
+// This file holds the rule for the hints of a job. Those of backup and forget speak of flags and of "the same command",
+// which a job has not.
+//
+// SPEC: The hint of a failed job names the command or the setting that ends the failure, and so does its alarm.
+
+var sameCommand = regexp.MustCompile(`run (the same command|the command|this) again`)
+
+// forJob returns a failure with a hint that works for a job as it is printed.
+func forJob(j jobs.Job, err error) error {
+	plan := planForJob(j, err)
+	if plan == nil {
+		plan = exit.PlanOf(err)
+		if plan.Has(exit.FixCause) || !sameCommand.MatchString(plan.String()) {
+			return err
+		}
+	}
+	for i, r := range plan {
+		plan[i].Text = sameCommand.ReplaceAllLiteralString(r.Text, "run "+rerun(j).String())
+	}
+	return exit.WithRemedy(err, exit.Explain(err).Exit, plan...)
+}
+
+func rerun(j jobs.Job) remedy.Command { return remedy.Command{"run", j.Name} }
+
+// planForJob returns nil if no setting of the job bears on a failure.
+func planForJob(j jobs.Job, err error) remedy.Plan {
+	mend := func(text string) remedy.Remedy { return remedy.Remedy{Text: text + ", then", Command: rerun(j)} }
+	edit := func(change string) string { return change + " in " + j.File }
+	unread, isUnread := errors.AsType[backupcmd.SourcesError](err)
+	switch {
+	case errors.Is(err, jobs.ErrHook):
+		first, _ := errors.AsType[jobs.HookError](err)
+		restart := prose.Mark(errors.As(err, new(jobs.AfterError)), "; start what the job has stopped")
+		return remedy.Plan{mend("fix what the " + first.Name + " hook reports, or " + edit("correct that hook") + restart)}
+	case errors.Is(err, jobs.ErrTimeout):
+		return remedy.Plan{mend(edit("raise timeout"))}
+	case errors.Is(err, local.ErrBusy):
+		return remedy.Plan{mend("wait until it has finished, or " + edit("raise retry-lock"))}
+	case errors.Is(err, requests.ErrNeedsOwner):
+		return remedy.Plan{{Text: "a job has no kit, so " + edit("remove keep") + ", or " + deleting.HintAppoint}}
+	case errors.Is(err, exit.ErrCommand):
+		return remedy.Plan{mend("fix what the command reports, or " + edit("correct command"))}
+	case errors.Is(err, backuprun.ErrEmptyStream):
+		return remedy.Plan{mend("check the job's command; if its output may be empty, " + edit("set allow-empty = true"))}
+	case errors.Is(err, snaps.ErrEmptied):
+		accept := remedy.Remedy{Text: "if the source is meant to be empty", Command: rerun(j).With("--allow-empty")}
+		return remedy.Plan{mend("mount the disk or create the dump"), accept}
+	case errors.Is(err, snapshot.ErrNoSource):
+		return remedy.Plan{mend("bring the paths back, or make them readable"), withoutPaths(j, j.AbsolutePaths("paths"))}
+	case isUnread:
+		return append(exit.PlanOf(unread), withoutPaths(j, unread.Paths))
+	}
+	return nil
+}
+
+// withoutPaths says how a job does without some paths that it cannot read.
+func withoutPaths(j jobs.Job, paths []string) remedy.Remedy {
+	const most = 5 // the next run names the next ones
+	listed, change := j.AbsolutePaths("paths"), remedy.Command{"config", "change", j.Name}
+	left := len(listed)
+	for _, path := range paths[:min(len(paths), most)] {
+		at := slices.IndexFunc(listed, func(own string) bool { return snapshot.PathIn(own) == snapshot.PathIn(path) })
+		if at < 0 {
+			change = change.With("--add-exclude", snapshot.PatternOf(path))
+			continue
+		}
+		change = change.With("--remove-path", listed[at])
+		left--
+	}
+	switch {
+	case j.Has("files-from"):
+		return remedy.Remedy{Text: "or take them out of " + strings.Join(j.AbsolutePaths("files-from"), ", ")}
+	case left == 0:
+		return remedy.Remedy{Text: "if they have moved: " + remedy.Here + "; to end the job: holdfast schedule remove " + j.Name,
+			Command: change.With("--add-path", "NEW")}
+	}
+	return remedy.Remedy{Text: "to go on without them", Command: change}
+}
+
+// isWorthAlarm reports whether a hint says more than to run the job again, which each alarm says.
+func isWorthAlarm(err error) bool {
+	isInterrupted := errors.As(err, new(exit.InterruptedError))
+	return !isInterrupted && !exit.PlanOf(err).Has(exit.FixCause)
+}
+
+// wholeHint returns all that the terminal shows as the hint of a failure.
+func wholeHint(err error, hint string) string {
+	if more, has := errors.AsType[cli.MoreHint](err); has {
+		return hint + "; " + more.Text
+	}
+	return hint
+}
