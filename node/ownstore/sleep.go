@@ -2,9 +2,9 @@ package ownstore
 
 import (
 	"context"
-	"os"
 	"reflect"
 	"slices"
+	"strconv"
 	"time"
 
 	"holdfast/internal/bg"
@@ -116,21 +116,13 @@ const newsName = "news"
 
 func (s Store) noteNews() { s.mark(newsName, time.Now()) }
 
-// mark leaves an empty file whose time says when something has happened.
+// mark notes when something has happened, in the form of a stamp.
 func (s Store) mark(name string, at time.Time) {
-	if linkguard.WriteFile(s.file(name), nil, 0o600) == nil { // without it, a check comes at another time
-		_ = os.Chtimes(s.file(name), at, at)
-	}
+	_ = linkguard.WriteFile(s.file(name), strconv.AppendInt(nil, at.UnixNano(), 10), 0o600) // without it, a check comes at another time
 }
 
-// marked returns zero if there is no such mark.
-func (s Store) marked(name string) time.Time {
-	info, err := os.Stat(s.file(name))
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime()
-}
+// marked returns 1970 if there is no such mark.
+func (s Store) marked(name string) time.Time { return time.Unix(0, readStamp(s.file(name))) }
 
 // NoteCheck records that a timer's check, which began at some time, has seen a vault and passed on its news.
 // The name tells one check and vault from another. It does nothing for a vault of another network.
