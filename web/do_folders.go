@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"holdfast/app/setup"
+	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
 )
 
@@ -157,7 +158,7 @@ func exclusionChanges(o *order) (flags []string, points []phrase) {
 	have, wanted := setup.ChosenExclusions(o.job(), o.cfg.Home), linesOf(o.get("exclude"))
 	for _, pattern := range slices.Concat(wanted, have) {
 		if !slices.Contains(have, pattern) {
-			flags, points = append(flags, "--add-exclude="+withHome(pattern)), append(points, say("exclude_added", "pattern", pattern))
+			flags, points = append(flags, "--add-exclude="+typed.WithHome(pattern)), append(points, say("exclude_added", "pattern", pattern))
 		} else if !slices.Contains(wanted, pattern) {
 			flags, points = append(flags, "--remove-exclude="+pattern), append(points, say("exclude_removed", "pattern", pattern))
 		}

@@ -101,7 +101,8 @@ func previewRewind(_ context.Context, o *order) (report, error) {
 	if o.get("missing") != "" {
 		r.Text, r.Next = say("changes_plan", "bucket", o.get("bucket")), say("changes_plan_next")
 	}
-	if r.Points, r.Body = m.points(), time.Time(m.To); !m.Existed && m.Prefix == "" {
+	r.Points, r.Body = m.points(), time.Time(m.To)
+	if !m.Existed && m.Prefix == "" {
 		r.Points = append(r.Points, say("rewind_removes_bucket"))
 	}
 	return r, nil

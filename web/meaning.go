@@ -116,7 +116,8 @@ func (out *meaning) addOutcome(f visit.Facts, open bool) {
 		return
 	}
 	remaining := leadOf(f).Remaining.Count
-	if out.Remain = say("remain", "n", remaining); open {
+	out.Remain = say("remain", "n", remaining)
+	if open {
 		out.Remain = say("would_remain", "n", remaining)
 	}
 	for i, m := range f.Machines {

@@ -1,8 +1,6 @@
 package web
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 
 	"holdfast/internal/typed"
@@ -35,13 +33,5 @@ func typedPlace(text string) string {
 	if lines := typed.Fields(text, "bootstrap", "pointer", "disk", "copy"); len(lines) == 1 && len(lines[0].Rest) == 1 {
 		text = lines[0].Value()
 	}
-	return withHome(strings.Trim(text, `"`))
-}
-
-func withHome(path string) string {
-	rest, ok := strings.CutPrefix(path, "~")
-	if home, err := os.UserHomeDir(); ok && err == nil && (rest == "" || os.IsPathSeparator(rest[0])) {
-		return filepath.Join(home, rest)
-	}
-	return path
+	return typed.WithHome(strings.Trim(text, `"`))
 }

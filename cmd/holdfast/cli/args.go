@@ -2,9 +2,7 @@ package cli
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -54,16 +52,6 @@ var ErrEmptyValue = errors.New("the value is empty (is a shell variable not set?
 func Absolute(path string) string {
 	if whole, err := filepath.Abs(path); err == nil && path != "" {
 		return whole
-	}
-	return path
-}
-
-// WithHome replaces a leading ~ by the home folder, in a path that no shell has read.
-func WithHome(path string) string {
-	rest, hasTilde := strings.CutPrefix(path, "~")
-	isOwn := rest == "" || os.IsPathSeparator(rest[0])
-	if home, err := os.UserHomeDir(); hasTilde && isOwn && err == nil {
-		return filepath.Join(home, rest)
 	}
 	return path
 }

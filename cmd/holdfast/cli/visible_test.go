@@ -61,6 +61,7 @@ var printers = map[string]string{
 	"receipt.go":          "a file, not to a terminal",
 	"node_move.go":        "the stream to the old machine, not to a terminal",
 	"node_move_target.go": "prompts and errors of the user's own ssh",
+	"node_savekeys.go":    "a file of keys, not to a terminal",
 	"node_run.go":         "the log, which visible.NewLog makes",
 	"store_run.go":        "the log, which visible.NewLog makes",
 	"shell.go":            "output of the command that the user gave",

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
+	"holdfast/internal/typed"
 	"holdfast/offsite/layout"
 	"holdfast/offsite/remote"
 	"holdfast/store/seats"
@@ -113,7 +114,7 @@ func (q placeQuestions) until(ctx context.Context, prompt string, take func(answ
 }
 
 // folderIn reads a folder that is typed, or dragged into the terminal.
-func folderIn(answer string) string { return cli.Absolute(cli.WithHome(strings.Trim(answer, `"'`))) }
+func folderIn(answer string) string { return cli.Absolute(typed.WithHome(strings.Trim(answer, `"'`))) }
 
 func exists(path ...string) bool {
 	_, err := os.Stat(filepath.Join(path...))

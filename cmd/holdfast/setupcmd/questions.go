@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/notify"
+	"holdfast/internal/typed"
 	"holdfast/store/seats"
 )
 
@@ -185,14 +184,7 @@ func (s *session) settleGuardians(ctx context.Context) error {
 }
 
 // typedPath does what a shell would have done with ~/.
-func typedPath(text string) string {
-	if rest, ok := strings.CutPrefix(text, "~/"); ok {
-		if home, err := os.UserHomeDir(); err == nil {
-			return filepath.Join(home, rest)
-		}
-	}
-	return cli.Absolute(text)
-}
+func typedPath(text string) string { return cli.Absolute(typed.WithHome(text)) }
 
 func (s *session) settleKit(ctx context.Context) error {
 	if !s.puts(setup.AskKit) {

@@ -35,11 +35,11 @@ func PathIn(typed string) string {
 }
 
 // PathFromHere is PathIn for a path as a shell would read it: a relative one begins at the working directory, and ~ is the home folder.
-func PathFromHere(typed string) string {
-	if snapshot.IsAbsolute(typed) {
-		return PathIn(typed)
+func PathFromHere(text string) string {
+	if snapshot.IsAbsolute(text) {
+		return PathIn(text)
 	}
-	return snapshot.PathIn(cli.Absolute(cli.WithHome(typed)))
+	return snapshot.PathIn(cli.Absolute(typed.WithHome(text)))
 }
 
 // NeedPath refuses SNAP: with nothing behind the colon, as of a variable that is not set: all of
