@@ -100,7 +100,7 @@ func (h *Host) sayHello(ctx context.Context, p peer.ID, key ident.PublicKey) (No
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { s.Reset() })
 	defer stop()
-	asked, ended := h.Now(), askOver(h.trips, s.Conn())
+	asked, begun, ended := h.Now(), time.Now(), askOver(h.trips, s.Conn())
 	answer, err := h.exchange(&stream{Stream: s, remote: key})
 	ended(err == nil)
 	if err != nil && ctx.Err() != nil {
@@ -108,6 +108,9 @@ func (h *Host) sayHello(ctx context.Context, p peer.ID, key ident.PublicKey) (No
 	}
 	if err != nil {
 		return Node{}, "", err
+	}
+	if !isNear(s.Conn()) {
+		h.traffic.NoteTrip(p, time.Since(begun))
 	}
 	s.Close()
 	n, err := h.readAnswer(key, s.Conn(), answer)

@@ -29,6 +29,16 @@ func (h *Host) Life(node ident.PublicKey) (heard, due time.Time) {
 	return heard, due
 }
 
+// Lag returns how much later than usual a node's answers may come, by the round trips of its own hellos. It is 0 for
+// a node that has answered none, so a slow node makes no client wait for a dead one. It needs Config.Expects.
+func (h *Host) Lag(node ident.PublicKey) time.Duration {
+	p, err := peerOf(node)
+	if err != nil {
+		return 0
+	}
+	return h.traffic.Lag(p)
+}
+
 // Probe greets a node in the background, so that one that is alive sends something.
 func (h *Host) Probe(node ident.PublicKey) {
 	if p, err := peerOf(node); err == nil {

@@ -39,7 +39,7 @@ func (t *Trips) Ask() (ended func(answered bool)) {
 	return func(answered bool) {
 		once.Do(func() {
 			if answered {
-				t.note(time.Since(asked))
+				t.Note(time.Since(asked))
 			}
 			t.count(&t.open, -1)
 		})
@@ -58,7 +58,8 @@ func (t *Trips) count(counter *int, change int) {
 	*counter += change
 }
 
-func (t *Trips) note(trip time.Duration) {
+// Note takes in a round trip that has just ended.
+func (t *Trips) Note(trip time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.answered = time.Now()
@@ -69,21 +70,34 @@ func (t *Trips) note(trip time.Duration) {
 
 func isRemembered(at time.Time) bool { return time.Since(at) < tripMemory }
 
+// Lag returns what is added now to the usual wait for one answer. Only measured round trips count.
+func (t *Trips) Lag() time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return tripsInAnswer * t.excess()
+}
+
+// excess returns what the slowest round trip took beyond a usual one. The caller holds the lock.
+func (t *Trips) excess() time.Duration {
+	if !isRemembered(t.at) {
+		return 0
+	}
+	return max(t.slowest-usualTrip, 0)
+}
+
 // Stretch returns what is added now to the usual limit of work on this line.
 func (t *Trips) Stretch() time.Duration { return t.stretch(tripsInWork) }
 
 // stretch returns what is added now to the limit for so many round trips. Nil adds nothing.
 //
 // SPEC: Each of these limits grows by twelve times what the slowest round trip of the last two minutes took beyond a quarter of a second.
-func (t *Trips) stretch(trips int) (extra time.Duration) {
+func (t *Trips) stretch(trips int) time.Duration {
 	if t == nil {
 		return 0
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if isRemembered(t.at) {
-		extra = time.Duration(trips) * max(t.slowest-usualTrip, 0)
-	}
+	extra := time.Duration(trips) * t.excess()
 	tooFewAnswer := t.insisting > 0 || !isRemembered(t.answered)
 	if tooFewAnswer && t.open > 0 {
 		return max(extra, LongTrip)

@@ -66,3 +66,23 @@ func TestALimitEndsWithItsParentsCause(t *testing.T) {
 		t.Errorf("it ended with %v, because of %v", ctx.Err(), context.Cause(ctx))
 	}
 }
+
+func TestOnlyMeasuredRoundTripsMakeALag(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var line Trips
+		expect := func(want time.Duration) {
+			t.Helper()
+			if got := line.Lag(); got != want {
+				t.Errorf("the lag is %v, want %v", got, want)
+			}
+		}
+		line.Ask()
+		expect(0)
+		line.Note(usualTrip)
+		expect(0)
+		line.Note(usualTrip + time.Second)
+		expect(2 * time.Second)
+		<-time.After(tripMemory)
+		expect(0)
+	})
+}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"holdfast/internal/pace"
 )
 
 // A peer that is still receiving sends nothing, and a probe waits behind what it receives. So bytes that were
@@ -20,6 +22,7 @@ type life struct {
 	mu    sync.Mutex
 	heard time.Time
 	due   time.Time
+	trips pace.Trips
 }
 
 func (l *life) hear() {
@@ -47,15 +50,34 @@ func (t *Traffic) KeepLives() { t.lives = map[peer.ID]*life{} }
 // Life returns when a byte last came from a peer, in a handshake too, and by when what was written to it
 // arrives at a fair rate. Both are zero for a peer that was never connected.
 func (t *Traffic) Life(p peer.ID) (heard, due time.Time) {
-	t.mu.Lock()
-	l := t.lives[p]
-	t.mu.Unlock()
+	l := t.knownLife(p)
 	if l == nil {
 		return heard, due
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.heard, l.due
+}
+
+// NoteTrip takes in a round trip to a peer that has just ended.
+func (t *Traffic) NoteTrip(p peer.ID, trip time.Duration) {
+	if l := t.knownLife(p); l != nil {
+		l.trips.Note(trip)
+	}
+}
+
+// Lag returns how much later than usual a peer's answers may come, by its own round trips.
+func (t *Traffic) Lag(p peer.ID) time.Duration {
+	if l := t.knownLife(p); l != nil {
+		return l.trips.Lag()
+	}
+	return 0
+}
+
+func (t *Traffic) knownLife(p peer.ID) *life {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.lives[p]
 }
 
 // lifeOf is called for each new connection. Only the first counts as a sign of life: the system accepts

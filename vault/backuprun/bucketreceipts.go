@@ -123,7 +123,7 @@ func (r receiptRound) askReceipts(ctx context.Context, logs []closedLog, held ma
 		if !enough && r.checkMargins(logs, signed) == nil {
 			enough = true
 			asking.Suffice()
-			defer time.AfterFunc(receiptGrace, cancel).Stop()
+			defer time.AfterFunc(receiptGrace+r.session.Replica.Stragglers.Lag(nodes...), cancel).Stop()
 		}
 	}
 	return signed, failed

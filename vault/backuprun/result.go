@@ -1,12 +1,17 @@
 package backuprun
 
 import (
+	"context"
+	"errors"
 	"slices"
 
+	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/denial"
+	"holdfast/vault/replica/poll"
+	"holdfast/vault/replica/straggler"
 )
 
 // Result describes an acknowledged backup. A
@@ -34,13 +39,21 @@ func (r Result) ID() string { return r.Final.Link.CID.Hex() }
 // certificate.
 func (r Result) Complete() bool { return r.Durability.Missing == 0 && r.Final.OnAll() }
 
-// silentMembers names the members that did not answer at the start, or were passed over since.
+// silentMembers names the members that did not answer at the start, or were passed over since. It leaves out those
+// that were only slow, and have answered meanwhile.
 func (s session) silentMembers() []string {
-	names := s.Replica.StandingOf(s.Replica.Heard()).Silent
+	heard := slices.DeleteFunc(slices.Clone(s.Replica.Heard()), s.wasOnlySlow)
+	names := s.Replica.StandingOf(heard).Silent
 	for _, m := range s.Charter().Members {
 		if s.Replica.Stragglers.PassedOver(m.Node) && !slices.Contains(names, m.Name) {
 			names = append(names, m.Name)
 		}
 	}
 	return names
+}
+
+// wasOnlySlow reports whether a member's answer was not waited for, and its line has since turned out to be slow.
+func (s session) wasOnlySlow(a poll.Answer[ledger.Heads]) bool {
+	wasEnded := errors.Is(a.Err, context.Canceled) || errors.Is(a.Err, straggler.ErrPassedOver)
+	return wasEnded && s.Replica.Stragglers.Lag(a.Member.Node) > 0
 }

@@ -35,6 +35,8 @@ type oneHangs struct {
 	hangs atomic.Bool
 }
 
+func (h *oneHangs) Lag(ident.PublicKey) time.Duration { return 0 }
+
 func (h *oneHangs) Probe(ident.PublicKey) {}
 
 func (h *oneHangs) Life(node ident.PublicKey) (heard, due time.Time) {

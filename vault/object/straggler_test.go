@@ -23,6 +23,8 @@ func (d deaf) Life(node ident.PublicKey) (heard, due time.Time) {
 	return time.Now(), due
 }
 
+func (deaf) Lag(ident.PublicKey) time.Duration { return 0 }
+
 func (deaf) Probe(ident.PublicKey) {}
 
 // heldBack is a holder whose answers take some seconds, which is less than a writer's patience.

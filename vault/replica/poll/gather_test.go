@@ -96,6 +96,7 @@ func TestGatherHasALimit(t *testing.T) {
 type noSigns struct{}
 
 func (noSigns) Life(ident.PublicKey) (heard, due time.Time) { return heard, due }
+func (noSigns) Lag(ident.PublicKey) time.Duration           { return 0 }
 func (noSigns) Probe(ident.PublicKey)                       {}
 
 // Members that hang are passed over only beside a quorum, also by a reader and in a question to all.

@@ -12,6 +12,7 @@ import (
 type several map[ident.PublicKey]*signs
 
 func (s several) Life(node ident.PublicKey) (heard, due time.Time) { return s[node].Life(node) }
+func (s several) Lag(node ident.PublicKey) time.Duration           { return s[node].Lag(node) }
 func (s several) Probe(node ident.PublicKey)                       { s[node].Probe(node) }
 
 func TestWhenARequestIsHedged(t *testing.T) {

@@ -108,6 +108,7 @@ func (r *Round) run() {
 // look probes the silent nodes, and passes the stragglers over. The caller holds the lock.
 //
 // SPEC: Once the answers suffice for the verdict, a client passes over a node that has shown no sign of life for as long as they took, plus a quarter of a second.
+// ... A node gets twice as much more time as its own slowest `hello` of the last two minutes took beyond a quarter of a second.
 func (r *Round) look(now time.Time) {
 	w := r.watch
 	r.lag = max(r.lag, now.Sub(r.next)-onTime)
@@ -118,7 +119,8 @@ func (r *Round) look(now time.Time) {
 			q.probed = now
 			w.signs.Probe(q.node)
 		}
-		if r.suffices && (silence >= allowed || w.PassedOver(q.node)) {
+		isLate := silence >= allowed+w.Lag(q.node) || w.PassedOver(q.node)
+		if r.suffices && isLate {
 			w.passOver(q.node, now)
 			q.cancel(ErrPassedOver)
 			delete(r.open, q)

@@ -18,7 +18,7 @@ var node = ident.PublicKey{1}
 // signs are those of one node, which answers probes after a round trip if it has one.
 type signs struct {
 	mu         sync.Mutex
-	trip       time.Duration
+	trip, lag  time.Duration
 	heard, due time.Time
 }
 
@@ -27,6 +27,8 @@ func (s *signs) Life(ident.PublicKey) (heard, due time.Time) {
 	defer s.mu.Unlock()
 	return s.heard, s.due
 }
+
+func (s *signs) Lag(ident.PublicKey) time.Duration { return s.lag }
 
 func (s *signs) Probe(ident.PublicKey) {
 	if s.trip > 0 {
@@ -73,6 +75,24 @@ func TestWhenANodeIsPassedOver(t *testing.T) {
 			w := New(&signs{trip: c.trip, due: time.Now().Add(c.backlog)}, c.grace)
 			if got := passedAfter(t, w, c.others); got != c.want || w.PassedOver(node) != (got < never) {
 				t.Errorf("%s: waited for %v, not %v; passed over: %v", name, got, c.want, w.PassedOver(node))
+			}
+		})
+	}
+}
+
+func TestSlowRoundTripsEarnTimeOnlyForTheirNode(t *testing.T) {
+	const others, trip, lag = 10 * time.Millisecond, time.Second, 10 * grace
+	for name, c := range map[string]struct {
+		signs several
+		want  time.Duration
+	}{
+		"it is slow":                  {several{node: {trip: trip, lag: lag}}, never},
+		"it was slow, and hangs":      {several{node: {lag: lag}}, others + grace + lag},
+		"it is dead, another is slow": {several{node: {}, {2}: {trip: trip, lag: lag}}, others + grace},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			if got := passedAfter(t, New(c.signs, grace), others); got != c.want {
+				t.Errorf("%s: waited for %v, not %v", name, got, c.want)
 			}
 		})
 	}

@@ -15,6 +15,8 @@ var ErrPassedOver = errors.New("the node shows no sign of life, and the others h
 type Signs interface {
 	// Life returns when a byte last came from a node, and by when what was sent to it arrives at a fair rate.
 	Life(node ident.PublicKey) (heard, due time.Time)
+	// Lag returns how much later than usual a node's answers may come, because its round trips are slow.
+	Lag(node ident.PublicKey) time.Duration
 	// Probe asks a node for a sign of life, and does not wait for it.
 	Probe(node ident.PublicKey)
 }
@@ -47,6 +49,17 @@ func (w *Watch) PassedOver(node ident.PublicKey) bool {
 	defer w.mu.Unlock()
 	at, ok := w.passed[node]
 	return ok && !heard.After(at)
+}
+
+// Lag returns the most that any of some nodes may be later than usual.
+func (w *Watch) Lag(nodes ...ident.PublicKey) (most time.Duration) {
+	if w == nil {
+		return 0
+	}
+	for _, node := range nodes {
+		most = max(most, w.signs.Lag(node))
+	}
+	return most
 }
 
 func (w *Watch) passOver(node ident.PublicKey, now time.Time) {
