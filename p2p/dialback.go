@@ -16,6 +16,7 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/internal/wire"
 	"holdfast/p2p/admit"
 )
@@ -202,28 +203,49 @@ func (h *Host) dialBack(ctx context.Context, s *stream, q dialBackRequest) dialB
 		return dialBackAnswer{Refused: "your address is not an IP address"}
 	}
 	a := dialBackAnswer{Observed: addr.Unmap().String(), Failures: make([]string, len(q.Ports))}
+	extra := h.extraToDial(ctx, p)
+	direct, cancel := context.WithTimeout(ctx, h.timing.reach+extra)
+	defer cancel()
 	var claims sync.WaitGroup
 	if q.Claims {
 		h.dials.proofs.forgetFailure(p, s.Conn().Stat().Opened) // it may have been started since
-		claims.Go(func() { a.Claims = h.dialClaims(ctx, p) })
-		claims.Go(func() { a.Open, a.Closed = h.dialFamilies(ctx, p, s.remote) })
+		claims.Go(func() { a.Claims = h.dialClaims(direct, p) })
+		claims.Go(func() { a.Open, a.Closed = h.dialFamilies(direct, p, s.remote) })
 		if len(h.dials.known(p).Via) > 0 {
 			h.dials.circuits.forgetFailure(p, s.Conn().Stat().Opened)
 			claims.Go(func() { a.Relayed = h.dialRelays(ctx, p) })
 		}
 	}
 	for i, port := range q.Ports {
-		a.Failures[i] = dialFailure(h.dialPort(ctx, p, netip.AddrPortFrom(addr.Unmap(), port)))
+		a.Failures[i] = dialFailure(h.dialPort(ctx, p, netip.AddrPortFrom(addr.Unmap(), port), extra))
 	}
 	claims.Wait()
 	return a
 }
 
+// lagsInDial is how often a direct dial with its handshake may suffer the lag of one answer.
+const lagsInDial = 3
+
+// extraToDial returns what a direct dial back gets beyond its usual limit. A closed router lets that limit run out. If it
+// grew with a third node's slow line, the asker would give up first, and never learn that it needs relays.
+//
+// SPEC: The limits of its direct dials grow only with its round trip to the requester.
+func (h *Host) extraToDial(ctx context.Context, p peer.ID) time.Duration {
+	if h.trips.Stretch() == 0 {
+		return 0
+	}
+	begun := time.Now()
+	if _, err := h.greet(ctx, p, time.Nanosecond); err != nil {
+		return 0
+	}
+	var between pace.Trips
+	between.Note(time.Since(begun))
+	return lagsInDial * between.Lag()
+}
+
 // dialClaims dials a node where it says that it is, as whoever looks for it does. It is told
 // whether that worked and nothing else, for it may have claimed the addresses of others.
 func (h *Host) dialClaims(ctx context.Context, p peer.ID) claimsDialled {
-	ctx, cancel := h.trips.Within(ctx, h.timing.reach)
-	defer cancel()
 	err := h.dialledDirectly(ctx, p, h.timing.fresh)
 	switch {
 	case err == nil:
@@ -241,8 +263,8 @@ func (h *Host) dialRelays(ctx context.Context, p peer.ID) bool {
 	return h.dialledByCircuit(ctx, p, h.timing.fresh) == nil
 }
 
-func (h *Host) dialPort(ctx context.Context, p peer.ID, at netip.AddrPort) error {
-	ctx, cancel := h.trips.Within(ctx, h.timing.reach/MaxPorts)
+func (h *Host) dialPort(ctx context.Context, p peer.ID, at netip.AddrPort, extra time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, h.timing.reach/MaxPorts+extra)
 	defer cancel()
 	return h.dialFresh(ctx, p, at)
 }

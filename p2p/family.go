@@ -90,8 +90,6 @@ func (h *Host) dialFamilies(ctx context.Context, p peer.ID, key ident.PublicKey)
 	if h.dials.distanceOf(p) != public || FamiliesOf(h.dials.known(p).Addrs) != bothFamilies {
 		return 0, 0
 	}
-	ctx, cancel := h.trips.Within(ctx, h.timing.reach)
-	defer cancel()
 	routes := slices.DeleteFunc(slices.Clone(h.own.routed()), func(ip netip.Addr) bool { return ip.Is6() && scopeOf(ip) != public })
 	for i, err := range fan.Map(routes, fan.All, func(ip netip.Addr) error {
 		f := familyOf(ip)

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/p2p"
 )
 
@@ -189,7 +190,7 @@ func (w *Watch) askAll(ctx context.Context, r *Report, nodes []p2p.Node, wanted 
 		var all sync.WaitGroup
 		for _, node := range some {
 			all.Go(func() {
-				ctx, cancel := context.WithTimeout(ctx, askLimit)
+				ctx, cancel := pace.Within(ctx, askLimit)
 				defer cancel()
 				answer, err := w.Network.DialBack(ctx, node, ports)
 				if err != nil {
