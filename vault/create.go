@@ -168,7 +168,8 @@ func (n *newVault) make(ctx context.Context) error {
 		return denial.Wrap(poll.ErrNetwork, err)
 	}
 	n.now = lookup.JudgedBy(n.Options.Now(), nodes, lookup.AnyNode)
-	n.down = holders.TakeCensus(ctx, n.host, n.Operators, nodes).Down
+	census := holders.TakeCensus(ctx, n.host, n.Operators, nodes).AskAgain(ctx, n.host)
+	nodes, n.down = census.Up, census.Down
 	if err := n.choose(nodes); err != nil {
 		return err
 	}

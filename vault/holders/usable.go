@@ -99,6 +99,35 @@ func TakeCensus(ctx context.Context, host *p2p.Host, listed []ident.PublicKey, u
 	return c
 }
 
+// AskAgain returns the census after a second round for the listed operators of whom no node has answered.
+//
+// SPEC: Before a new vault leaves out a named operator whose nodes are silent, these get a second round too.
+func (c Census) AskAgain(ctx context.Context, host Insister) Census {
+	var silent []ident.PublicKey
+	for _, down := range c.Down {
+		operator := down.Certificate.Operator
+		isSibling := func(n p2p.Node) bool { return n.Certificate.Operator == operator }
+		if slices.Contains(c.Listed, operator) && !slices.ContainsFunc(c.Up, isSibling) {
+			silent = append(silent, down.Certificate.Node)
+		}
+	}
+	if len(silent) == 0 || !host.Insist(ctx, silent) {
+		return c
+	}
+	late := slices.DeleteFunc(host.Greeted(), func(n p2p.Node) bool { return !slices.Contains(silent, n.Certificate.Node) })
+	c.Up = p2p.Union(c.Up, late)
+	c.Down = slices.DeleteFunc(slices.Clone(c.Down), func(down p2p.Node) bool {
+		return slices.ContainsFunc(late, func(n p2p.Node) bool { return n.Certificate.Node == down.Certificate.Node })
+	})
+	return c
+}
+
+// Insister tries all ways to silent nodes. *p2p.Host is one.
+type Insister interface {
+	Insist(ctx context.Context, nodes []ident.PublicKey) bool
+	Greeted() []p2p.Node
+}
+
 // Sort returns the nodes that take shards under a charter of a version, by operator, and every other
 // operator of the census with the reason, sorted by name.
 func (c Census) Sort(version int64, now time.Time) (usable map[ident.PublicKey][]p2p.Node, others []Unusable) {

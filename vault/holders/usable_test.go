@@ -3,6 +3,7 @@
 package holders
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"time"
@@ -70,5 +71,40 @@ func TestNewcomerTakesItsShare(t *testing.T) {
 		if got < c.least || got > c.most {
 			t.Errorf("weight %d: %d shards of %d segments", c.weight, got, segments)
 		}
+	}
+}
+
+// secondRound is a host at which some nodes answer once it insists.
+type secondRound struct {
+	slow  []p2p.Node
+	asked []ident.PublicKey
+}
+
+func (s *secondRound) Insist(_ context.Context, nodes []ident.PublicKey) bool {
+	s.asked = nodes
+	return len(s.slow) > 0
+}
+
+func (s *secondRound) Greeted() []p2p.Node { return s.slow }
+
+func TestOnlySilentListedOperatorsGetASecondRound(t *testing.T) {
+	n := replicatest.RoomyNodes(ledgertest.NewVault("census", 4).Charter)
+	up, slow, dead, unlisted := n[0], n[1], n[2], n[3]
+	sibling := up
+	sibling.Certificate.Node = ident.PublicKey{1}
+	host := &secondRound{slow: []p2p.Node{slow}}
+	c := Census{
+		Listed: []ident.PublicKey{up.Certificate.Operator, slow.Certificate.Operator, dead.Certificate.Operator},
+		Up:     []p2p.Node{up}, Down: []p2p.Node{sibling, slow, dead, unlisted},
+	}.AskAgain(t.Context(), host)
+	if !slices.Equal(host.asked, []ident.PublicKey{slow.Certificate.Node, dead.Certificate.Node}) {
+		t.Errorf("asked again: %v", host.asked)
+	}
+	usable, others := c.Sort(ledger.NewestCharter, ledgertest.Start())
+	if len(usable) != 2 || len(others) != 1 {
+		t.Fatalf("%d usable, left out %v", len(usable), others)
+	}
+	if others[0].Operator != dead.Certificate.Operator {
+		t.Errorf("left out %v", others)
 	}
 }
