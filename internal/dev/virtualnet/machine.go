@@ -49,6 +49,13 @@ func (m *Machine) SetLine(l Line) {
 	m.setLine(l)
 }
 
+// Backlog returns how long the packets that are queued on the machine's line still need. A new line does not hasten them.
+func (m *Machine) Backlog() time.Duration {
+	m.net.mu.Lock()
+	defer m.net.mu.Unlock()
+	return max(time.Until(m.up.free), time.Until(m.down.free), 0)
+}
+
 // SetCut drops all packets on the machine's line, or ends that. Connections outlast a short cut, as those of TCP do.
 func (m *Machine) SetCut(cut bool) {
 	m.net.mu.Lock()

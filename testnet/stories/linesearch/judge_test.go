@@ -49,10 +49,22 @@ func (w *world) perform(op operation) {
 	if w.timed.took > w.limit(l) {
 		w.Errorf("%s has taken longer than %v", op.name, w.limit(l))
 	}
-	if w.troubled == nil && w.completed()+w.lacking() > completed {
+	mustPlaceAll := w.troubled == nil && !w.mayStartWithoutShop()
+	if mustPlaceAll && w.completed()+w.lacking() > completed {
 		w.Errorf("%s has given up shards although all nodes are healthy", op.name)
 	}
+	w.heal() // also of what came after the timed part, such as a gateway's last commit
 	w.judgeStandings()
+}
+
+// mayStartWithoutShop reports whether a writer of the present operation cannot tell some shop from a dead one at first.
+// A full queue holds that shop's first byte for 750 ms at least, and a dead node is given up 250 ms after the others.
+func (w *world) mayStartWithoutShop() bool {
+	allWrite := w.op == "all-backups"
+	return slices.ContainsFunc(w.nodes(), func(s *shop) bool {
+		hasOtherWriter := allWrite || s != w.owner
+		return s.Line.Busy && hasOtherWriter
+	})
 }
 
 // measure times the main part of an operation, and lets its trouble strike meanwhile.
@@ -216,8 +228,12 @@ func serves(h node.HolderStatus) bool {
 
 // hasLostStanding reports whether anything but being new lowers a holder's weight.
 func hasLostStanding(h node.HolderStatus) bool {
-	isOnlyNew := strings.HasPrefix(h.Why, "new:") && !strings.Contains(h.Why, ";")
-	isLowered := h.Why != "" && !isOnlyNew
+	why := h.Why
+	if h.State == string(ledger.HolderSuspect) {
+		_, why, _ = strings.Cut(why, "; ") // the first clause only words the state
+	}
+	isOnlyNew := strings.HasPrefix(why, "new:") && !strings.Contains(why, ";")
+	isLowered := why != "" && !isOnlyNew
 	return isLowered || h.Missing > 0 || h.Failed > 0
 }
 

@@ -227,7 +227,7 @@ func (w *world) drain() load {
 	if w.canReplaceMember() {
 		change, right = []string{"--replace", leaver.Name + "=" + w.newcomer.NodeStatus().Operator}, nil
 	}
-	w.afterChange(change, func() { w.command(leaver, right, "node", "drain") })
+	w.afterChange(change, func() { w.awaitDrain(leaver, right) })
 	w.quickly(func() { w.command(w.owner, nil, "check", "--read-data") })
 	moved, _ := w.heldBy(w.newcomer, w.owners...)
 	if moved < int64(w.files/w.code().K) {

@@ -75,6 +75,21 @@ func TestADeadNodeIsNotWaitedForAndANeededSlowOneIs(t *testing.T) {
 	})
 }
 
+// Those who dial the closed shop back have measured the slow round trips of the first one.
+func TestAClosedShopFindsRelaysBesideAFullQueue(t *testing.T) {
+	if os.Getenv(envPlays) == "" {
+		playApart(t, "-test.run=^"+t.Name()+"$")
+		return
+	}
+	slow := busyLine
+	slow.Queue = 1500 * time.Millisecond
+	streettest.Play(t, 1, func(s *streettest.Street) {
+		closed := s.Found(offer, slow, usualLine, closedLine)[2]
+		took := s.Await("relays", time.Second, 2*time.Minute, func() bool { return len(closed.NodeStatus().Reach.Relays) > 0 })
+		s.Logf("it has relays after %v", took)
+	})
+}
+
 // Each open shop dies in turn, so each relay of the closed one does.
 func TestARecoveryReachesAShopThroughItsOtherRelay(t *testing.T) {
 	playFive(t, func(w *world) {

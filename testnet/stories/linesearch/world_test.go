@@ -76,7 +76,7 @@ func (w *world) nodes() (all []*shop) {
 
 func (w *world) createVault(s *shop) {
 	w.kits[s] = s.Path("kit.txt")
-	w.learnVault(s, func() { s.Run("vault", "create", "books", "--kit", w.kits[s], "--yes", "--no-paper") })
+	w.learnVault(s, func() { w.command(s, nil, "vault", "create", "books", "--kit", w.kits[s], "--yes", "--no-paper") })
 	w.owners = append(w.owners, s)
 }
 
@@ -137,6 +137,7 @@ func (w *world) strike(t trouble) (end func()) {
 			s.Machine.SetLine(virtualnet.Line{Up: dripRate, Down: dripRate, Delay: s.Line.Delay, Closed: s.Line.Closed})
 		default:
 			s.Machine.SetLine(s.Line)
+			time.Sleep(s.Machine.Backlog()) // what is queued still drips
 		}
 	}
 	during, cancel := context.WithCancel(w.Context())
