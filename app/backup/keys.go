@@ -21,7 +21,7 @@ import (
 //
 // SPEC: It leaves out the folders in which holdfast keeps keys, unless such a folder is itself named as a source.
 func KeyPlaces(h local.Home) (places []string) {
-	all := []string{nodehost.DefaultDir()}
+	all := nodehost.Dirs()
 	if h.Dir != "" {
 		for _, name := range keyNames() {
 			all = append(all, filepath.Join(h.Dir, name))

@@ -6,11 +6,14 @@ import (
 	"os/user"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 )
 
 // EnvDir names the node's folder where --dir does not.
 const EnvDir = "HOLDFAST_NODE"
+
+const envHome = "HOLDFAST_HOME"
 
 // machine is what decides the default folder.
 type machine struct {
@@ -18,10 +21,23 @@ type machine struct {
 	getenv   func(string) string
 	home     string // the user's; empty if it is unknown
 	packaged bool   // the package is installed, and the caller is root or the service's user
+
+	// homeIsUsual says that HOLDFAST_HOME names the folder that it would be anyway, and that has no node. Jobs,
+	// timers and the page set it so, and must find the same node as a command that is typed.
+	homeIsUsual bool
 }
 
 // DefaultDir returns the folder of this user's node, which need not exist. It is empty if the user has no home.
-func DefaultDir() string {
+func DefaultDir() string { return thisMachine().defaultDir() }
+
+// Dirs returns the folders in which this user may have a node without --dir, with or without the variables.
+func Dirs() []string {
+	m := thisMachine()
+	chosen := m.defaultDir()
+	return slices.Compact([]string{chosen, m.usualDir()})
+}
+
+func thisMachine() machine {
 	m := machine{system: runtime.GOOS, getenv: os.Getenv}
 	if m.home, _ = os.UserHomeDir(); m.home == "" { // HOME is missing under some crons
 		if u, err := user.Current(); err == nil {
@@ -31,16 +47,33 @@ func DefaultDir() string {
 	if u := packageUser(); u != nil {
 		m.packaged = os.Geteuid() == 0 || u.Uid == strconv.Itoa(os.Geteuid())
 	}
-	return m.defaultDir()
+	m.homeIsUsual = isUsualHome(os.Getenv(envHome))
+	return m
+}
+
+func isUsualHome(dir string) bool {
+	config, err := os.UserConfigDir()
+	if dir == "" || err != nil {
+		return false
+	}
+	_, noNode := os.Lstat(filepath.Join(dir, "node"))
+	return noNode != nil && canonical(dir) == canonical(filepath.Join(config, "holdfast"))
 }
 
 func (m machine) defaultDir() string {
-	own, data := m.getenv("HOLDFAST_HOME"), m.dataDir()
-	switch {
+	switch own := m.getenv(envHome); {
 	case m.getenv(EnvDir) != "":
 		return m.getenv(EnvDir)
-	case own != "":
+	case own != "" && !m.homeIsUsual:
 		return filepath.Join(own, "node")
+	}
+	return m.usualDir()
+}
+
+// usualDir is the folder that no variable of holdfast has chosen.
+func (m machine) usualDir() string {
+	data := m.dataDir()
+	switch {
 	case m.packaged:
 		return PackageDir
 	case data == "":

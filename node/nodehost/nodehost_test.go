@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -35,6 +36,32 @@ func TestDefaultDir(t *testing.T) {
 		if got := c.m.defaultDir(); got != c.want {
 			t.Errorf("%v: got %q, want %q", c.env, got, c.want)
 		}
+	}
+}
+
+// Jobs, timers and the page set HOLDFAST_HOME to the folder that it would be anyway.
+func TestNamingTheUsualHomeMovesNoNode(t *testing.T) {
+	for _, name := range []string{"HOME", "XDG_CONFIG_HOME", "AppData"} {
+		t.Setenv(name, t.TempDir())
+	}
+	t.Setenv(EnvDir, "")
+	t.Setenv(envHome, "")
+	typed := DefaultDir()
+	config, err := os.UserConfigDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	home := filepath.Join(config, "holdfast")
+	t.Setenv(envHome, home)
+	if got := DefaultDir(); got != typed {
+		t.Errorf("a job looks in %s, and a typed command in %s", got, typed)
+	}
+	inHome := filepath.Join(home, "node")
+	if err := os.MkdirAll(inHome, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if got := Dirs(); !slices.Equal(got, []string{inHome, typed}) {
+		t.Errorf("with a node in the home: %q", got)
 	}
 }
 
