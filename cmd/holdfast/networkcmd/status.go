@@ -92,7 +92,7 @@ func (s *statusCommand) run(ctx context.Context) error {
 	} else {
 		printVerdict(s.App, l.List.Name(), l.verdict)
 		printParticipants(s.App, l.Rows, l.List.Majority(), s.verbose)
-		printBackups(s.App, l.backups)
+		printBackups(s.App, l.backups, len(censusOf(l.Rows).unreachable) > 0)
 	}
 	sayUnclaimed(s.App, l.List, l.Self)
 	if len(l.Bootstrap) == 0 {

@@ -30,7 +30,8 @@ func askBackups(ctx context.Context, dir string, wait time.Duration) (*backupwat
 	return status.Backups, status.Backups.Findings()
 }
 
-func printBackups(a *cli.App, r *backupwatch.Report) {
+// printBackups gives the margins as upper bounds while an operator is away, since the node may not have noticed that yet.
+func printBackups(a *cli.App, r *backupwatch.Report, someAreAway bool) {
 	rows := r.Rows()
 	if len(rows) == 0 {
 		return
@@ -39,9 +40,9 @@ func printBackups(a *cli.App, r *backupwatch.Report) {
 	printVaultRow(a, "backups of", "state", "newest", "margin", "here", "vault")
 	for _, row := range rows {
 		size := prose.Mark(row.ID != "", prose.FormatSize(row.Bytes))
-		printVaultRow(a, whoseText(row), stateText(row.State), newestText(row.Vault, r.Time), marginText(row.Vault), size, backupwatch.ShortID(row.ID))
+		printVaultRow(a, whoseText(row), stateText(row.State), newestText(row.Vault, r.Time), marginText(row.Vault, someAreAway), size, backupwatch.ShortID(row.ID))
 	}
-	for i, note := range notesOnBackups(rows) {
+	for i, note := range notesOnBackups(rows, someAreAway) {
 		if i == 0 {
 			a.Printf("\n")
 		}
@@ -86,7 +87,7 @@ func newestText(v backupwatch.Vault, now time.Time) string {
 	return prose.Age(v.LastBackup, now) + " ago"
 }
 
-func marginText(v backupwatch.Vault) string {
+func marginText(v backupwatch.Vault, isBound bool) string {
 	if v.Margin == nil {
 		return ""
 	}
@@ -96,17 +97,22 @@ func marginText(v backupwatch.Vault) string {
 		return numbers + " evicted"
 	case v.Margin.Level.NeedsPerson():
 		return numbers + " " + strings.ToUpper(string(v.Margin.Level))
+	case isBound:
+		return "at most " + numbers
 	}
 	return numbers
 }
 
 // notesOnBackups explains what the table shows.
-func notesOnBackups(rows []backupwatch.Row) (notes []string) {
+func notesOnBackups(rows []backupwatch.Row, someAreAway bool) (notes []string) {
 	if i := slices.IndexFunc(rows, func(r backupwatch.Row) bool { return r.Margin != nil }); i >= 0 {
 		m := rows[i].Margin.Margin
 		notes = append(notes,
 			fmt.Sprintf("margin %d/%d: %s", m.BackupsStopAfter, m.DataGoneAfter, m),
 			"your node sees that a backup was made, and not whether it is good")
+		if someAreAway {
+			notes = append(notes, "the margins may be lower: your node counts a loss only at its next audit")
+		}
 	}
 	if slices.ContainsFunc(rows, func(r backupwatch.Row) bool { return r.Older }) {
 		notes = append(notes, "only its owner knows whether an older vault is still needed")

@@ -33,7 +33,7 @@ func TestStatusFitsAndIsHarmless(t *testing.T) {
 		}}
 		printVerdict(a, "high-street", lookOf(site.View{Rows: rows}, backups, backups.Findings()).verdict)
 		printParticipants(a, rows, 3, true)
-		printBackups(a, backups)
+		printBackups(a, backups, true)
 		text := out.String()
 		for line := range strings.Lines(text) {
 			if prose.Columns(strings.TrimSuffix(line, "\n")) > 80 || strings.ContainsAny(line, "\x1b\r\u202e") {
@@ -64,6 +64,16 @@ func TestReachInWords(t *testing.T) {
 		r := site.Reach{ReachStatus: status, Alone: c.alone, Addrs: []string{c.addr}}
 		if verdict, advice := reachVerdict(r), reachAdvice(r); !strings.Contains(verdict, c.verdict) || !strings.Contains(advice, c.advice) || c.advice == "" && advice != "" {
 			t.Errorf("%+v: %q, %q", c, verdict, advice)
+		}
+	}
+}
+
+// The node counts a loss only at its next audit, and the command may have seen it before.
+func TestMarginIsOnlyABoundWhileAnOperatorIsAway(t *testing.T) {
+	v := backupwatch.Vault{Margin: &margin.Report{Margin: margin.Margin{BackupsStopAfter: 2, DataGoneAfter: 4}, Level: margin.Whole}}
+	for isAway, want := range map[bool]string{false: "2/4", true: "at most 2/4"} {
+		if got := marginText(v, isAway); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
