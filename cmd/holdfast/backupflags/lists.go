@@ -112,7 +112,7 @@ func Excludes(a *cli.App, f Settings) (applied, asTyped *snapshot.Matcher, err e
 
 // compileExcludes reads patterns as they are typed on this machine, in a folder.
 func compileExcludes(dir workdir.Dir, exact, folded []string) (m *snapshot.Matcher, err error) {
-	exact, folded = withHome(exact), withHome(folded)
+	exact, folded = WithHome(exact), WithHome(folded)
 	if dir == "" {
 		m, err = snapshot.Excluding(exact, folded)
 	} else {

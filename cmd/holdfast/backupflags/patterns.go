@@ -8,9 +8,9 @@ import (
 	"holdfast/snapshot"
 )
 
-// withHome puts the home folder in place of a leading ~ or $HOME, since no shell reads a file of patterns.
+// WithHome puts the home folder in place of a leading ~ or $HOME, since no shell reads a file of patterns.
 // Other variables stay, because names such as $RECYCLE.BIN look like them.
-func withHome(patterns []string) []string {
+func WithHome(patterns []string) []string {
 	home, err := os.UserHomeDir()
 	if err != nil {
 		return patterns

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/backupflags"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
@@ -91,7 +92,7 @@ func (f *findFlags) read(patterns []string) (err error) {
 		return exit.Usagef("--min-size is larger than --max-size, so nothing could match")
 	}
 	var exact, folded []string
-	for _, p := range patterns {
+	for _, p := range backupflags.WithHome(patterns) {
 		if p = snapshot.Typed(p); snapshot.IsAbsolute(p) && p[0] != '/' {
 			p = snapshot.PathIn(p) // of Windows, on another system
 		}

@@ -27,7 +27,8 @@ func (m *morePatterns) load(a *cli.App, name string, exact *[]string) error {
 		return err
 	}
 	folded, err := backupflags.ReadPatterns(a, backupflags.Origin{}, "i"+name+"-file", m.foldedFiles...)
-	*exact, m.folded = append(*exact, more...), append(m.folded, folded...)
+	*exact = backupflags.WithHome(append(*exact, more...))
+	m.folded = backupflags.WithHome(append(m.folded, folded...))
 	return err
 }
 
