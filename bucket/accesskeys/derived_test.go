@@ -31,11 +31,11 @@ func TestRevocations(t *testing.T) {
 	s, err := Load(path)
 	check(t, err)
 	for id, want := range map[string]error{
-		one:                                ErrRevoked,
-		derive(t, "13/", now, 2*time.Hour): nil,
-		derive(t, "12/", now, time.Hour):   ErrRevoked,
-		derive(t, "A b/", now, time.Hour):  ErrRevoked,
-		derive(t, "120/", now, time.Hour):  nil,
+		one:                                                  ErrRevoked,
+		derive(t, "13/", now, 2*time.Hour):                   nil,
+		derive(t, "12/", now, time.Hour):                     ErrRevoked,
+		derive(t, "A b/", now, time.Hour):                    ErrRevoked,
+		derive(t, "120/", now, time.Hour):                    nil,
 		derive(t, "12/a/", now.Add(-time.Minute), time.Hour): ErrRevoked,
 		derive(t, "12/", now.Add(time.Second), time.Hour):    nil,
 		derive(t, "12/", now.Add(time.Hour), time.Hour):      ErrEarly,
