@@ -183,7 +183,7 @@ func (m *mornings) oneFailsForANight(failing *shop) {
 	at := m.open[0]
 	screen := m.look(at, exit.Attention, `^network street: shop4 has missed a backup; all 5`, `\nshop4 +MISSED +28h`, `\nshop5 +on time +7m`)
 	m.shows(at.Run("network", "status", "--json").Out, `"needs_attention":true`, `"name":"shop4"[^{]*"state":"missed"`)
-	m.shows(at.Run("node", "status").Out, `info: backups: shop4 has missed a backup`, `see: holdfast network status\n$`)
+	m.shows(at.Run("node", "status").Out, `info: backups: shop4 has missed a backup`, `\nthe node serves; for the missed backup, see: holdfast network status\n`)
 	m.shows(m.fetch(at, "/metrics"), `holdfast_participant_backup_state\{[^}]*participant="shop4",state="missed"\} 1`)
 	m.shows(m.fetch(at, "/"), `Shop4 has missed a backup\.`, `<bdi>shop4</bdi></th>\s*<td><span class="mark watch">missed`, `</html>`)
 
