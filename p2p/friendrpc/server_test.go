@@ -145,7 +145,7 @@ func TestStrangersCannotKeepTheOwnerOut(t *testing.T) {
 		defer c.Close()
 		want(t, "the owner", state(t, c), nil)
 		during := open.Load()
-		time.Sleep(16 * time.Second)
+		time.Sleep(31 * time.Second) // a hello may take 30
 		if during > 64 || open.Load() != 0 {
 			t.Errorf("%d strangers were connected, and %d stay", during, open.Load())
 		}
