@@ -48,7 +48,7 @@ func participantVaults(r *backupwatch.Report) (rows []participantVault) {
 		if row.Margin != nil {
 			row.MarginText = marginText(*row.Margin)
 		}
-		if row.Margin != nil && row.Margin.Level.NeedsPerson() {
+		if row.LacksMargin() {
 			row.MarginText = say("margin_low", "numbers", row.MarginText)
 		}
 		rows = append(rows, row)

@@ -27,7 +27,7 @@ func (r *Report) Findings() (all []Finding) {
 	if late := r.in(Missed); len(late) > 0 {
 		all = append(all, Finding{subject(late) + " missed a backup", true, late[0].Next()})
 	}
-	if weak := slices.DeleteFunc(r.Rows(), Row.keepsMargin); len(weak) > 0 {
+	if weak := slices.DeleteFunc(r.Rows(), func(row Row) bool { return !row.LacksMargin() }); len(weak) > 0 {
 		text := "the margin of " + prose.Plural(len(weak), "vault") + " is reduced"
 		all = append(all, Finding{text, true, "ask the owner of each vault with a reduced margin to run: holdfast status"})
 	}
@@ -52,8 +52,15 @@ func (r *Report) in(s State) []Participant {
 	return slices.DeleteFunc(slices.Clone(r.Participants), func(p Participant) bool { return p.State != s })
 }
 
-// keepsMargin is true of a vault that this node has evicted, since its operator has chosen that loss.
-func (r Row) keepsMargin() bool { return r.Margin == nil || r.Evicted || !r.Margin.Level.NeedsPerson() }
+// LacksMargin reports whether the vault's margin needs a person. It does not if this node has evicted the vault,
+// or its owner was removed: the operators have chosen that loss.
+func (r Row) LacksMargin() bool {
+	isOfRemoved := r.Owner != nil && r.Owner.State == Removed
+	if r.Evicted || isOfRemoved {
+		return false
+	}
+	return r.Margin != nil && r.Margin.Level.NeedsPerson()
+}
 
 func labels(some []Participant) string {
 	var all []string

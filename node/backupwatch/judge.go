@@ -99,7 +99,8 @@ func (f Facts) stateOf(o Owner, usual habit) State {
 	case !f.ClockTrusted, !o.isCaughtUp(): // the fault may be this node's own
 		return Unknown
 	// SPEC: If it has missed one, it is silent after three days, or three usual intervals if that is longer.
-	case f.Now.Sub(usual[len(usual)-1]) > max(leastSilence, silentIntervals*usual.interval()):
+	// The backup that falls due just then, as on the Monday after a Friday, may be as late as any other.
+	case f.Now.Sub(usual[len(usual)-1]) > max(leastSilence, silentIntervals*usual.interval())+leeway:
 		return Silent
 	}
 	return Missed

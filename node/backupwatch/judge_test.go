@@ -51,7 +51,7 @@ func TestWhenAParticipantIsMarkedAndSilent(t *testing.T) {
 		"an early outage":  {[]Stored{vaultWith(0, day, 2), vaultWith(5*day, day, 1)}, 27 * time.Hour, 3 * day},
 		"a new, empty one": {[]Stored{vaultWith(0, day, 9), vaultWith(0, day, 0)}, 27 * time.Hour, 3 * day},
 	} {
-		for after, want := range map[time.Duration]State{c.missed: OnTime, c.missed + 1: Missed, c.silent: Missed, c.silent + 1: Silent, 3000 * day: Silent} {
+		for after, want := range map[time.Duration]State{c.missed: OnTime, c.missed + 1: Missed, c.silent + leeway: Missed, c.silent + leeway + 1: Silent, 3000 * day: Silent} {
 			if got := stateIn(factsOf(after, c.vaults...)); got != want {
 				t.Errorf("%s, after %v: %s, not %s", name, after, got, want)
 			}
@@ -65,7 +65,9 @@ func TestClosingTimesAreNoSilence(t *testing.T) {
 	for name, hours := range map[string][]int{"each evening": {18}, "each hour": {8, 9, 10, 11, 12, 13, 14, 15, 16, 17}} {
 		v, end := vaultWith(0, day, 0), monday.Add(8*week+3*day).Truncate(day)
 		for at := monday.Truncate(day); at.Before(end); at = at.Add(time.Hour) {
-			if got := stateIn(factsOf(at.Sub(monday), v)); at.Sub(monday) > week+day && got != OnTime {
+			got := stateIn(factsOf(at.Sub(monday), v))
+			isKnown := at.Sub(monday) > week+day
+			if isLate := isKnown && got != OnTime; isLate || got == Silent {
 				t.Fatalf("%s: %s on %s", name, got, at.Format(time.ANSIC))
 			}
 			isClosed := at.Weekday() == time.Saturday || at.Weekday() == time.Sunday
@@ -77,6 +79,35 @@ func TestClosingTimesAreNoSilence(t *testing.T) {
 		for after, want := range map[time.Duration]State{day: Missed, 3 * day: Silent, 10 * day: Silent} {
 			if got := stateIn(factsOf(end.Sub(monday)+after, v)); got != want {
 				t.Errorf("%s, %v after Thursday has begun: %s, not %s", name, after, got, want)
+			}
+		}
+	}
+}
+
+// A shop's first backup is made by hand at any hour of the week, and its timer makes the others, up to two hours late.
+func TestFalseAlarmsOfTheFirstWeeks(t *testing.T) {
+	random := rand.New(rand.NewPCG(seeded.Seed(t), 0))
+	for name, c := range map[string]struct {
+		days []time.Weekday
+		most int
+	}{
+		"weekdays": {[]time.Weekday{time.Monday, time.Tuesday, time.Wednesday, time.Thursday, time.Friday}, 0},
+		"weekly":   {[]time.Weekday{time.Sunday}, 1}, // at first, it looks like a daily one that has stopped
+	} {
+		for first := monday; first.Before(monday.Add(week)); first = first.Add(5 * time.Hour) {
+			v, alarms := vaultWith(monday.Sub(first), day, 1), 0
+			for due := monday.Truncate(day).Add(22 * time.Hour); due.Before(monday.Add(6 * week)); due = due.Add(day) {
+				if due.Before(first) || !slices.Contains(c.days, due.Weekday()) {
+					continue
+				}
+				made := due.Add(time.Duration(random.IntN(120)) * time.Minute)
+				if stateIn(factsOf(made.Sub(monday), v)) == Silent {
+					alarms++
+				}
+				v.History.add(History{Backup{Time: made}, []time.Time{made}})
+			}
+			if alarms > c.most {
+				t.Errorf("%s from %s: %d alarms", name, first.Format(time.ANSIC), alarms)
 			}
 		}
 	}
@@ -133,7 +164,7 @@ func TestFindings(t *testing.T) {
 		want        []string
 	}{
 		{Report{Participants: []Participant{in(None)}}, false, nil},
-		{Report{Participants: []Participant{in(OnTime), in(Removed)}, Unclaimed: []Vault{evicted}}, false, []string{"all back up on time"}},
+		{Report{Participants: []Participant{in(OnTime), {State: Removed, Vaults: []Vault{weak, weak}}}, Unclaimed: []Vault{evicted}}, false, []string{"all back up on time"}},
 		{Report{Participants: []Participant{in(OnTime), in(None), in(Elsewhere)}}, false, []string{"1 of 3 backs up on time"}},
 		{Report{Participants: []Participant{in(OnTime), in(Unknown), in(Missed), in(Silent)}, Unclaimed: []Vault{weak}}, true, []string{
 			"silent has stopped backing up", "missed has missed a backup", "the margin of 1 vault is reduced", "this node cannot judge the backups of unknown",
