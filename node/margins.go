@@ -15,7 +15,7 @@ import (
 	"holdfast/placement/margin/marginrpc"
 )
 
-// This file gives package margin the losses that this node's own audits have found. It needs no quorum.
+// This file gives package margin the losses that this node's own audits and connections show. It needs no quorum.
 
 // vaultMargin is a vault's margin, with what an alert says about it.
 type vaultMargin struct {
@@ -99,7 +99,7 @@ func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
 	f := contacts{
 		charter: v.Charter, self: n.keys.Cert.Node, holders: p.Board.Holders(vault), silences: &n.safety.silences, leaves: n.leaving(),
 		isSilent: n.lostVotes.IsSilent, isConnected: func(node ident.PublicKey) bool { return n.host.PathTo(node) != p2p.NoPath },
-		now: now, started: n.started, grace: grace, auditEvery: n.config.AuditEvery.Or(audit.DefaultEvery),
+		isGone: n.goneNodes(), now: now, started: n.started, grace: grace, auditEvery: n.config.AuditEvery.Or(audit.DefaultEvery),
 	}.findings()
 	f.Closed = n.keeper != nil
 	own, ownLost := p.Member.VotesLost(vault)
@@ -113,6 +113,18 @@ func (n *Node) lossesOf(p *volume.Stores, v margin.Vault) margin.Findings {
 	f.Lasting.Evicting, f.Lasting.Voteless = f.Now.Evicting, f.Now.Voteless
 	f.Now.Shards, f.Lasting.Shards = missingShards(p.Board, v, now.Add(-grace))
 	return f
+}
+
+// goneNodes returns a test for the other nodes of a closed network that have said hello, and have no connection now.
+func (n *Node) goneNodes() (isGone func(ident.PublicKey) bool) {
+	greeted := map[ident.PublicKey]bool{}
+	if n.keeper != nil {
+		for _, known := range n.host.Known() {
+			greeted[known.Certificate.Node] = !known.Seen.IsZero()
+		}
+		delete(greeted, n.keys.Cert.Node)
+	}
+	return func(node ident.PublicKey) bool { return greeted[node] && n.host.PathTo(node) == p2p.NoPath }
 }
 
 // missingShards returns the shards that their holders lack, and those that were missing at an earlier time too.

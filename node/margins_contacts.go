@@ -25,6 +25,7 @@ type contacts struct {
 
 	isSilent    func(members.Voter) bool // when this node last caught up
 	isConnected func(node ident.PublicKey) bool
+	isGone      func(node ident.PublicKey) bool // its connection has ended, where nodes keep theirs open
 
 	now, started      time.Time
 	grace, auditEvery time.Duration
@@ -42,8 +43,12 @@ func (c contacts) findings() (f margin.Findings) {
 		f.Now.Leaving, f.Lasting.Leaving = append(f.Now.Leaving, c.self), append(f.Lasting.Leaving, c.self)
 	}
 	audited := map[ident.PublicKey]bool{}
+	// SPEC: In a closed network, a node counts as lost as soon as its connection has ended.
 	for _, h := range c.holders {
 		_, isMember := c.charter.MemberByNode(h.Node)
+		if h.Shards > 0 && c.isGone(h.Node) {
+			noteDown(h.Node, false)
+		}
 		switch {
 		case h.Shards == 0 && !isMember: // the vault no longer needs it
 		case h.State == ledger.HolderDraining:
@@ -72,6 +77,10 @@ func (c contacts) findings() (f margin.Findings) {
 		since := c.silences.since(voter, isSilent, c.now)
 		if isSilent && !audited[m.Node] {
 			noteDown(m.Node, c.now.Sub(since) >= c.grace)
+		}
+		hasNoAnswer := isSilent && !c.isConnected(m.Node) // whatever an earlier audit has found
+		if hasNoAnswer || c.isGone(m.Node) {
+			noteDown(m.Node, false)
 		}
 	}
 	return f

@@ -17,7 +17,7 @@ func firstOfFour(holders int) contacts {
 	c := contacts{
 		charter: ch, self: ch.Members[0].Node, silences: &silences{},
 		isSilent: func(members.Voter) bool { return false }, isConnected: func(ident.PublicKey) bool { return false },
-		now: start, started: start, grace: 24 * time.Hour, auditEvery: 2 * time.Hour,
+		isGone: func(ident.PublicKey) bool { return false }, now: start, started: start, grace: 24 * time.Hour, auditEvery: 2 * time.Hour,
 	}
 	for _, m := range ch.Members[:holders] {
 		c.holders = append(c.holders, audit.Holder{Node: m.Node, State: ledger.HolderOK, Shards: 1, Asked: start})
@@ -61,6 +61,18 @@ func TestASilentMemberWithoutShardsCountsAsLost(t *testing.T) {
 	wantDown(t, "after the grace", c, 1, 1)
 	c.isSilent = func(members.Voter) bool { return false }
 	wantDown(t, "when it answers again", c, 0, 0)
+}
+
+func TestALossCountsBeforeTheNextAudit(t *testing.T) {
+	t.Parallel()
+	c := firstOfFour(4)
+	c.isGone = func(node ident.PublicKey) bool { return node == c.charter.Members[2].Node }
+	wantDown(t, "when a connection has ended", c, 1, 0)
+	c.isSilent = func(v members.Voter) bool { return v.Vote == c.charter.Members[3].Vote }
+	wantDown(t, "when another member has not answered since this node's start", c, 2, 0)
+	c.isConnected = func(ident.PublicKey) bool { return true }
+	c.isGone = func(ident.PublicKey) bool { return false }
+	wantDown(t, "when both have connected again", c, 0, 0)
 }
 
 func TestAnAuditOfNothingEndsNoSilence(t *testing.T) {

@@ -24,13 +24,12 @@ func askBackups(ctx context.Context, dir string, wait time.Duration) (*backupwat
 		return nil, []backupwatch.Finding{{Text: "no backups are shown, since your node does not answer", NeedsPerson: true, Next: hintOwnNode}}
 	}
 	if status.Backups == nil {
-		const next = "if your node still runs an earlier release, restart it; otherwise see: holdfast node status"
+		const next = "if you have upgraded holdfast, restart your node; otherwise see: holdfast node status"
 		return nil, []backupwatch.Finding{{Text: "your node does not report on backups", NeedsPerson: true, Next: next}}
 	}
 	return status.Backups, status.Backups.Findings()
 }
 
-// printBackups gives the margins as upper bounds while an operator is away, since the node may not have noticed that yet.
 func printBackups(a *cli.App, r *backupwatch.Report, someAreAway bool) {
 	rows := r.Rows()
 	if len(rows) == 0 {
@@ -40,7 +39,7 @@ func printBackups(a *cli.App, r *backupwatch.Report, someAreAway bool) {
 	printVaultRow(a, "backups of", "state", "newest", "margin", "here", "vault")
 	for _, row := range rows {
 		size := prose.Mark(row.ID != "", prose.FormatSize(row.Bytes))
-		printVaultRow(a, whoseText(row), stateText(row.State), newestText(row.Vault, r.Time), marginText(row.Vault, someAreAway), size, backupwatch.ShortID(row.ID))
+		printVaultRow(a, whoseText(row), stateText(row.State), newestText(row.Vault, r.Time), marginText(row), size, backupwatch.ShortID(row.ID))
 	}
 	for i, note := range notesOnBackups(rows, someAreAway) {
 		if i == 0 {
@@ -87,7 +86,7 @@ func newestText(v backupwatch.Vault, now time.Time) string {
 	return prose.Age(v.LastBackup, now) + " ago"
 }
 
-func marginText(v backupwatch.Vault, isBound bool) string {
+func marginText(v backupwatch.Row) string {
 	if v.Margin == nil {
 		return ""
 	}
@@ -95,10 +94,8 @@ func marginText(v backupwatch.Vault, isBound bool) string {
 	switch {
 	case v.Evicted:
 		return numbers + " evicted"
-	case v.Margin.Level.NeedsPerson():
+	case v.LacksMargin():
 		return numbers + " " + strings.ToUpper(string(v.Margin.Level))
-	case isBound:
-		return "at most " + numbers
 	}
 	return numbers
 }
@@ -111,7 +108,7 @@ func notesOnBackups(rows []backupwatch.Row, someAreAway bool) (notes []string) {
 			fmt.Sprintf("margin %d/%d: %s", m.BackupsStopAfter, m.DataGoneAfter, m),
 			"your node sees that a backup was made, and not whether it is good")
 		if someAreAway {
-			notes = append(notes, "the margins may be lower: your node counts a loss only at its next audit")
+			notes = append(notes, "a loss of the last few minutes may not be counted in the margins yet")
 		}
 	}
 	if slices.ContainsFunc(rows, func(r backupwatch.Row) bool { return r.Older }) {

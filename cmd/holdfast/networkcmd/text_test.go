@@ -67,13 +67,3 @@ func TestReachInWords(t *testing.T) {
 		}
 	}
 }
-
-// The node counts a loss only at its next audit, and the command may have seen it before.
-func TestMarginIsOnlyABoundWhileAnOperatorIsAway(t *testing.T) {
-	v := backupwatch.Vault{Margin: &margin.Report{Margin: margin.Margin{BackupsStopAfter: 2, DataGoneAfter: 4}, Level: margin.Whole}}
-	for isAway, want := range map[bool]string{false: "2/4", true: "at most 2/4"} {
-		if got := marginText(v, isAway); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
