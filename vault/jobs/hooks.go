@@ -80,7 +80,7 @@ func (b Book) runAfter(ctx context.Context, j Job, undo *shell.Undo, w Work, e E
 
 // afterHook has the variables for a run that was killed.
 func (j Job) afterHook() shell.Hook {
-	return j.hook(j.afterPrefix+j.Value("after"), j.afterEnv(Failed))
+	return j.hook(j.Value("after"), j.afterEnv(Failed))
 }
 
 func (j Job) hook(text string, env []string) shell.Hook {

@@ -22,7 +22,7 @@ type Job struct {
 	Timeout    time.Duration // zero for no limit
 	settings   map[string]Setting
 
-	afterPrefix string // see WithAfterPrefix
+	afterPath string // the after hook's PATH; empty for that of this process
 }
 
 // Setting is a key's value in force.

@@ -118,7 +118,11 @@ const (
 func (j Job) hookEnv() []string { return []string{EnvJob + "=" + j.Name} }
 
 func (j Job) afterEnv(r Result) []string {
-	return append(j.hookEnv(), EnvResult+"="+string(r))
+	env := append(j.hookEnv(), EnvResult+"="+string(r))
+	if j.afterPath != "" {
+		env = append(env, "PATH="+j.afterPath)
+	}
+	return env
 }
 
 // hookError takes the hook's error, and that of its context.

@@ -20,6 +20,7 @@ const (
 	workingLock   = "working.lock" // of the run, from the start of its after hook until it has finished in the store
 	askingLock    = "asking.lock"  // of a command in that hook, which waits for that
 	unmountedFile = "unmounted.json"
+	mountingFile  = "mounting.json"
 
 	askEvery = 50 * time.Millisecond
 	// unscheduledAbsence is how long a disk may stay away if no missed run would be noticed.
@@ -106,8 +107,33 @@ func (s State) ExcusesDisk() bool {
 	return len(s.Unmounted) > 0 && isWatched
 }
 
-// WithAfterPrefix returns the job with some shell commands in front of its after hook.
-func (j Job) WithAfterPrefix(commands string) Job {
-	j.afterPrefix = commands
-	return j
+// Mounting is what a job's hooks were seen to do with the store's disk.
+type Mounting struct {
+	Mounts  bool // the before hook has brought a missing folder
+	Unmount Unmount
+}
+
+// Unmount says whether the run got its turn before the after hook took the disk.
+type Unmount string
+
+// The ways in which a hook unmounts. The zero value says that the last run has seen neither.
+const (
+	Announced   Unmount = "announced" // through AwaitRun
+	Unannounced Unmount = "unannounced"
+)
+
+// Mounting returns what SetMounting has recorded, or zero if the job's file has changed since.
+func (b Book) Mounting(j Job) (m Mounting) {
+	if !isNewer(j.File, filepath.Join(b.dir, j.Name, mountingFile)) {
+		_ = b.read(j.Name, mountingFile, &m) // the next run writes it again
+	}
+	return m
+}
+
+// SetMounting records what a run has seen.
+func (b Book) SetMounting(j Job, m Mounting) error {
+	if m == b.Mounting(j) {
+		return nil
+	}
+	return b.write(j.Name, mountingFile, m)
 }

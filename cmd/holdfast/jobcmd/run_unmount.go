@@ -5,27 +5,26 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/cmd/holdfast/watchcmd"
 	"holdfast/health/situation"
+	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/jobs"
 )
 
-// This file holds the rule for a disk of the store that a job's hooks mount and unmount.
+// This file holds the rule for a disk of the store that a job's hooks mount and unmount. The only moment at which
+// the job's services run and its disk is there lies inside the after hook, so that hook has to wait for the job.
 //
-// SPEC: `store stop` in the `after` hook first lets the job apply its keep rules, send its news and update the copies.
+// SPEC: When the `after` hook runs `store stop`, or `umount` on the store's disk, the job first finishes its work in the store.
 
-// copyAfterFailure is how long the copies may keep the alarm of a failed backup waiting.
-const copyAfterFailure = 10 * time.Minute
-
-// unmountWords are parts of the commands that unmount a disk.
-func unmountWords() []string { return []string{"umount ", "unmount ", "eject "} }
+// workAfterFailure is how long a drill and the copies may keep the alarm of a failed backup waiting.
+const workAfterFailure = 10 * time.Minute
 
 // storeDisks follows the disks of the store through one run of a job.
 type storeDisks struct {
@@ -33,12 +32,13 @@ type storeDisks struct {
 	job  jobs.Job
 	book jobs.Book
 
-	began    time.Time
-	absent   []string // the folders that were not there at the start
-	atEnd    []string // those that were there when the backup ended
-	isKnown  bool     // an earlier run has unmounted one
-	asks     bool     // the after hook is known to call store stop
-	hasLetGo bool
+	began        time.Time
+	absent       []string // the folders that were not there at the start
+	atEnd        []string // those that were there when the backup ended
+	hasUnmounted bool     // in an earlier run
+	earlier      jobs.Mounting
+	isAnnounced  bool // the after hook has waited for the job
+	hasLetGo     bool
 }
 
 // watchStore returns nil unless the job has hooks, and its vault uses this machine's store.
@@ -48,10 +48,10 @@ func watchStore(a *cli.App, book jobs.Book, j jobs.Job) *storeDisks {
 	if noHome != nil || !hasHooks || len(situation.OfProfile(h, j.Value("vault")).Folders) == 0 {
 		return nil
 	}
-	d := &storeDisks{App: a, job: j, book: book, began: a.Clock()}
+	d := &storeDisks{App: a, job: j, book: book, began: a.Clock(), earlier: book.Mounting(j)}
 	d.atEnd, d.absent = thisstore.Look(a)
 	s, _ := book.State(j.Name, a.Clock())
-	d.isKnown = len(s.Unmounted) > 0
+	d.hasUnmounted = len(s.Unmounted) > 0
 	return d
 }
 
@@ -65,57 +65,42 @@ func (d *storeDisks) mayMount() bool {
 	s, _ := d.book.State(d.job.Name, d.Clock())
 	file, err := os.Stat(d.job.File)
 	isUntried := err == nil && file.ModTime().After(s.Succeeded)
-	return d.isKnown || isUntried || strings.Contains(d.job.Value("before"), "mount")
+	return d.earlier.Mounts || d.hasUnmounted || isUntried
 }
 
-// namedUnmounts returns the commands of the after hook that unmount a folder above one of the store's.
-func (d *storeDisks) namedUnmounts() (matches [][]string) {
+// wasMounted reports whether a folder that was missing at the start is among some.
+func (d *storeDisks) wasMounted(present []string) bool {
+	return slices.ContainsFunc(d.absent, func(path string) bool { return slices.Contains(present, path) })
+}
+
+// diskNames returns all that umount may be given for the store's disks: the folders above its own, and their devices.
+func (d *storeDisks) diskNames() (names []string) {
 	for _, path := range slices.Concat(d.atEnd, d.absent) {
+		if plain, err := filepath.EvalSymlinks(path); err == nil {
+			path = plain
+		}
+		if device := mounts.SourceOf(path); filepath.IsAbs(device) {
+			names = append(names, device)
+		}
 		for ; path != filepath.Dir(path); path = filepath.Dir(path) {
-			for _, word := range unmountWords() {
-				named := regexp.MustCompile(`(?m)` + word + `([^;&|\n]*[\s'"=])?` + regexp.QuoteMeta(path) + `/?([\s'";&|)]|$)`)
-				if named.MatchString(d.job.Value("after")) {
-					matches = append(matches, []string{word, path})
-				}
-			}
+			names = append(names, path)
 		}
 	}
-	return matches
+	return names
 }
 
-// unmounts returns the commands of the after hook that may take a disk of the store away. Where the disk comes and
-// goes, and no command names its folder, any command that unmounts may be meant.
-func (d *storeDisks) unmounts() (matches [][]string) {
-	matches = d.namedUnmounts()
-	comesAndGoes := d.isKnown || len(d.absent) > 0
-	if len(matches) > 0 || !comesAndGoes {
-		return matches
-	}
-	for _, word := range unmountWords() {
-		if strings.Contains(d.job.Value("after"), word) {
-			matches = append(matches, []string{word})
-		}
-	}
-	return matches
-}
-
-// prepared returns the job with an after hook that stops the store before it unmounts its disk.
-//
-// SPEC: The job adds that command by itself, in front of the one that unmounts the disk.
+// prepared returns the job with an after hook in which umount runs store stop before it takes a disk of the store.
 func (d *storeDisks) prepared(j jobs.Job) jobs.Job {
-	if d == nil {
-		return j
-	}
-	d.asks = strings.Contains(j.Value("after"), " store stop")
-	matches := d.unmounts()
-	if d.asks || len(matches) == 0 || d.Program == "" {
+	if d == nil || d.Program == "" || j.Value("after") == "" {
 		return j
 	}
 	h, _ := cli.Home() // watchStore has found it
 	stop := cli.EnvHome + "=" + shell.Quote(cli.Absolute(h.Dir)) + " " + shell.Words(d.Program, "store", "stop", "--quiet")
-	prefix := shell.Intercept(matches, stop)
-	d.asks = prefix != ""
-	return j.WithAfterPrefix(prefix)
+	j, err := d.book.WrapUmount(j, d.diskNames(), stop)
+	if err != nil {
+		d.Warn("job %s: %v", j.Name, err)
+	}
+	return j
 }
 
 // steps adds to a job's work what lets its after hook unmount a disk.
@@ -124,40 +109,63 @@ func (d *storeDisks) steps(ctx context.Context, w jobs.Work) jobs.Work {
 		return w
 	}
 	w.BeforeAfter = func(e jobs.Ending) {
-		isNamed := len(d.namedUnmounts()) > 0
 		d.atEnd, _ = thisstore.Look(d.App)
-		wasMounted := slices.ContainsFunc(d.absent, func(path string) bool { return slices.Contains(d.atEnd, path) })
-		if mayUnmount := isNamed || wasMounted || d.isKnown; mayUnmount && !d.asks {
-			d.finish(ctx, e, false) // the hook has yet to start its services
-			d.stop(ctx)
+		isMounted := d.wasMounted(d.atEnd)
+		if isMounted {
+			d.prepared(d.job) // its device is known only now
+		}
+		if comesAndGoes := isMounted || d.hasUnmounted; comesAndGoes && d.earlier.Unmount != jobs.Announced {
+			d.letGoEarly(ctx, e)
 		}
 	}
-	w.OnStop = func(e jobs.Ending) { d.finish(ctx, e, true) }
+	w.OnStop = func(e jobs.Ending) { d.finish(ctx, e) }
 	return w
 }
 
-// finish does what otherwise follows the after hook, and ends the run's use of the store.
-func (d *storeDisks) finish(ctx context.Context, e jobs.Ending, mayUpload bool) {
-	defer thisstore.Release(ctx)
+// letGoEarly is for a hook that may take the disk without waiting. It does nothing slow, since services are still stopped.
+func (d *storeDisks) letGoEarly(ctx context.Context, e jobs.Ending) {
 	d.hasLetGo = true
 	e.Keep()
-	isUnreached := cli.LacksNodes(e.Failure) || len(d.atEnd) == 0
-	if isUnreached || ctx.Err() != nil {
+	if d.earlier.Unmount == jobs.Unannounced && d.isReached(ctx, e) { // otherwise the news should follow the drill
+		d.sendNews(ctx)
+	}
+	if err := thisstore.Stop(context.WithoutCancel(ctx), d.App); err != nil {
+		d.Warn("job %s cannot stop the store before its after hook: %v", d.job.Name, err)
+	}
+}
+
+// finish does what otherwise follows the after hook or needs the disk between runs, and ends the run's use of the store.
+func (d *storeDisks) finish(ctx context.Context, e jobs.Ending) {
+	defer thisstore.Release(ctx)
+	d.hasLetGo = true
+	d.isAnnounced = true
+	e.Keep()
+	if !d.isReached(ctx, e) {
 		return
 	}
+	limited := ctx
+	if e.Failure != nil {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, workAfterFailure)
+		defer cancel()
+	}
+	s, _ := d.book.State(d.job.Name, d.Clock())
+	if err := watchcmd.RunWaitingDrill(limited, d.App, d.job.Name, s.Vault); err != nil {
+		d.Warn("job %s: %v", s.Name, err)
+	}
+	d.sendNews(ctx) // after the drill, which would else be called overdue
+	copyAfterRun(limited, d.App, d.book, d.dueFirst(s))
+}
+
+func (d *storeDisks) isReached(ctx context.Context, e jobs.Ending) bool {
+	return !cli.LacksNodes(e.Failure) && len(d.atEnd) > 0 && ctx.Err() == nil
+}
+
+func (d *storeDisks) sendNews(ctx context.Context) {
 	s, _ := d.book.State(d.job.Name, d.Clock())
 	if err := forwardNews(ctx, d.App, d.book, s); err != nil {
 		d.Warn("job %s: %v", s.Name, err)
 	}
-	if !mayUpload {
-		return
-	}
-	if e.Failure != nil {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, copyAfterFailure)
-		defer cancel()
-	}
-	copyAfterRun(ctx, d.App, d.book, d.dueFirst(s))
 }
 
 // dueFirst returns a job's state with the schedule of the vault's job that is due first, which waits for this one.
@@ -173,27 +181,42 @@ func (d *storeDisks) dueFirst(s jobs.State) jobs.State {
 	return s
 }
 
-func (d *storeDisks) stop(ctx context.Context) {
-	if err := thisstore.Stop(context.WithoutCancel(ctx), d.App); err != nil {
-		d.Warn("job %s cannot stop the store before its after hook: %v", d.job.Name, err)
-	}
-}
-
-// record notes the folders that the after hook has taken away. A failed run ends no earlier note.
+// record notes what the hooks have done with the folders. A failed run ends no earlier note of one that has gone.
 func (d *storeDisks) record(failure error) {
 	if d == nil {
 		return
 	}
-	_, absent := thisstore.Look(d.App)
+	present, absent := thisstore.Look(d.App)
 	gone := slices.DeleteFunc(absent, func(path string) bool { return !d.hasLetGo || !slices.Contains(d.atEnd, path) })
-	if len(gone) == 0 && failure != nil {
-		return
+	seen := jobs.Mounting{Mounts: d.earlier.Mounts || d.wasMounted(slices.Concat(d.atEnd, present))}
+	switch {
+	case d.isAnnounced:
+		seen.Unmount = jobs.Announced
+	case len(gone) > 0:
+		seen.Unmount = jobs.Unannounced
+		d.warnOfUnfinished()
 	}
-	if err := d.book.SetUnmounted(d.job.Name, gone); err != nil {
+	err := d.book.SetMounting(d.job, seen)
+	if len(gone) > 0 || failure == nil {
+		err = errors.Join(err, d.book.SetUnmounted(d.job.Name, gone))
+	}
+	if err != nil {
 		d.Warn("job %s: %v", d.job.Name, err)
 	}
-	if len(gone) > 0 && !d.asks && hasStaleCopy(jobSetup(d.job).Vault, d.began) {
-		d.Warn("the off-site copy was not updated, because the after hook of job %s has unmounted the store's disk first", d.job.Name)
+}
+
+// warnOfUnfinished names the work for which the after hook has not waited.
+func (d *storeDisks) warnOfUnfinished() {
+	var missed []string
+	vault := jobSetup(d.job).Vault
+	if hasStaleCopy(vault, d.began) {
+		missed = append(missed, "the off-site copy was not updated")
+	}
+	if _, waits := d.book.WaitingDrill(vault); waits {
+		missed = append(missed, "no drill can run")
+	}
+	if len(missed) > 0 {
+		d.Warn("%s, because the after hook of job %s has unmounted the store's disk first", strings.Join(missed, " and "), d.job.Name)
 		d.Warn("in that hook, start your services first, and put this line before the unmounting: holdfast store stop")
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
-	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
@@ -98,8 +97,8 @@ func DrillCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if plan.Every > 0 && thisstore.Rests(a, d.Profile.Name) {
-				return postponeDrill(a)
+			if mustWait(a, d) {
+				return postponeDrill(a, d, f)
 			}
 			awaitNetwork(c.Context(), a, d, wait)
 			return runDrill(c.Context(), a, d, f.config)
@@ -231,15 +230,7 @@ func runDrill(ctx context.Context, a *cli.App, d drill.Drill, config configFile)
 	return drillError(out, err)
 }
 
-func postponeDrill(a *cli.App) error {
-	if a.JSON {
-		a.Emit(notDueMessage{})
-	}
-	a.Say("the store was stopped, so a scheduled drill waits until it runs again, for a day at most")
-	return nil
-}
-
-// notDueMessage is printed by drill --schedule if the last drill is recent enough, or the store has just been stopped.
+// notDueMessage is printed by drill --schedule if the last drill is recent enough, or the store is stopped or unmounted.
 type notDueMessage struct{}
 
 func (notDueMessage) MessageType() string { return "drill_not_due" }

@@ -191,6 +191,7 @@ func drillRemove(a *cli.App) *cobra.Command {
 				return err
 			}
 			stays := unattended.Remove(c.Context(), t) // the timer goes first: it would enter its schedule again
+			stays = errors.Join(stays, jobs.OpenBook(d.Home.Dir).DropDrill(d.Profile.Vault.String()))
 			return errors.Join(countDrills(c.Context(), a, d, "drill_remove", "schedule", "ended", (*drillbook.Log).Unschedule), stays)
 		},
 	}
