@@ -77,7 +77,8 @@ func (l *Look) judge(gone []*member, share float64) []*member {
 	lost := where(gone, func(m *member) bool { return m.Fate != overwritten || l.Strict })
 	counted := sum(lost)
 	byNumber, bySize := counted.shareOf(all)
-	isProbe := l.Live && len(lost) == 1 && counted.isTiny() && lost[0].age() < probeTime
+	isOneTiny := len(lost) == 1 && counted.isTiny()
+	isProbe := l.Live && isOneTiny && lost[0].age() < probeTime
 	switch {
 	case l.after.Items == 0 && !isProbe,
 		l.count(lost) >= manyItems && max(byNumber, bySize) >= share,
@@ -133,12 +134,13 @@ func (l *Look) isRoutine(m *member, age time.Duration) bool {
 
 // classify says whether a member that has just gone counts.
 func (l *Look) classify(m *member) state {
+	isRewrittenEarly := m.Fate == overwritten && !l.hasSettledContent(m)
 	switch {
 	case m.Chance == 0:
 		return dropped
-	case l.hasSettledName(m) && m.Fate == overwritten && !l.hasSettledContent(m) && shrinks(m.Size, l.sizeNow(m)):
+	case l.hasSettledName(m) && isRewrittenEarly && shrinks(m.Size, l.sizeNow(m)):
 		return shrinking
-	case m.edited, !l.hasSettledName(m), m.Fate == overwritten && !l.hasSettledContent(m):
+	case m.edited, !l.hasSettledName(m), isRewrittenEarly:
 		return young
 	case l.isRoutine(m, m.age()):
 		return routine

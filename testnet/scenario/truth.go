@@ -39,8 +39,9 @@ func symptoms() map[testnet.Harm]symptom {
 // complaints are the alerts of a node that concern itself and ask for somebody.
 func complaints(s *node.Status) (list []node.Alert) {
 	for _, a := range s.Alerts {
-		others := a.Category == "votes" && !strings.Contains(a.Text, "this node")
-		if a.Severity != node.Info && !others && a.Category != "margin" && a.Category != "backups" {
+		isOfOtherVoters := a.Category == "votes" && !strings.Contains(a.Text, "this node")
+		isOfOthers := isOfOtherVoters || a.Category == "margin" || a.Category == "backups"
+		if a.Severity != node.Info && !isOfOthers {
 			list = append(list, a)
 		}
 	}

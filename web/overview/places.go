@@ -20,7 +20,9 @@ func operatorsOf(st status.Status, store situation.Store) (all []Operator) {
 			}
 			o := &all[i]
 			o.Shards, o.Missing = o.Shards+h.Shards, o.Missing+h.Missing
-			o.Silent, o.Doubted = o.Silent || party.Silent, o.Doubted || h.Doubted || h.Scant
+			isUnproved := h.Doubted || h.Scant
+			o.Silent = o.Silent || party.Silent
+			o.Doubted = o.Doubted || isUnproved
 			o.Refuses = o.Refuses || denial.Reason(h.Err) != ""
 		}
 	}
