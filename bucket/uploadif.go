@@ -1,7 +1,7 @@
 package bucket
 
 // This file holds how an upload's ID carries the condition with which it began. The row of an upload has no room
-// for that, since earlier releases refuse a longer one.
+// for that, since a reader may refuse a longer one.
 
 import (
 	"crypto/rand"

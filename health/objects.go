@@ -9,7 +9,7 @@ import (
 	"holdfast/vault"
 )
 
-// ObjectsExposed says that objects of an earlier release have no hold yet.
+// ObjectsExposed says that objects that share a source have no hold yet.
 const ObjectsExposed concern.Kind = "objects_exposed"
 
 func exposedObjects(ctx context.Context, s *vault.Session) ([]concern.Concern, error) {
@@ -19,7 +19,7 @@ func exposedObjects(ctx context.Context, s *vault.Session) ([]concern.Concern, e
 	}
 	c := concern.Concern{
 		Kind: ObjectsExposed, Severity: concern.Note, Next: "run holdfast hold objects on a device with full rights",
-		Subject: fmt.Sprintf("routine expiry can delete %s with objects that an earlier release has stored", prose.Plural(len(exposed), "snapshot")),
+		Subject: fmt.Sprintf("routine expiry can delete %s with objects that were stored without a hold", prose.Plural(len(exposed), "snapshot")),
 	}
 	if !s.Replica.Charter().Upgraded() {
 		c.Next = "run holdfast vault change --upgrade --phrase-file KIT, and then holdfast hold objects"

@@ -25,7 +25,7 @@ func VerifyAcceptance(s ident.Signed, ch Charter) (Acceptance, error) {
 	}
 	switch {
 	case a.Vault != ch.ID() || a.Charter != ch.CID():
-		return Acceptance{}, mismatch(LabelAccept, "vault %s, charter %s", a.Vault, a.Charter)
+		return Acceptance{}, mismatch(LabelAccept, "vault %s, rule set %s", a.Vault, a.Charter)
 	case !validTime(a.Time):
 		return Acceptance{}, invalid(LabelAccept, "time %d", a.Time)
 	}

@@ -98,7 +98,7 @@ func (r AuditReport) Holder(node ident.PublicKey) (HolderReport, bool) {
 
 func (r AuditReport) validate() error {
 	if !structure(r.Charter) || !validTime(r.Clock) || len(r.Holders) > MaxReported {
-		return invalid(LabelAuditReport, "charter, clock or number of holders")
+		return invalid(LabelAuditReport, "rule set, clock or number of holders")
 	}
 	if !ascending(r.Holders, func(h HolderReport) ident.PublicKey { return h.Node }) {
 		return invalid(LabelAuditReport, "holders are not sorted or contain a duplicate")

@@ -63,9 +63,9 @@ func (c Chain) hurries(now time.Time) []string {
 	}
 	switch {
 	case n >= MostHurried:
-		return []string{fmt.Sprintf("%d charters took effect without a waiting time in the last two years", n)}
+		return []string{fmt.Sprintf("%d rule sets took effect without a waiting time in the last two years", n)}
 	case len(c.steps) >= MaxCharters-ReservedCharters:
-		return []string{fmt.Sprintf("only %d more charters are possible", MaxCharters-len(c.steps))}
+		return []string{fmt.Sprintf("only %d more rule sets are possible", MaxCharters-len(c.steps))}
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (c Chain) Append(l Link) (Chain, error) {
 	case len(l.Acks) == 0:
 		return Chain{}, fmt.Errorf("entry %s: %w: no acks", e.CID(), ErrNoQuorum)
 	case l.Body == nil:
-		return Chain{}, invalid(labelLink, "a charter without its body")
+		return Chain{}, invalid(labelLink, "a rule set without its body")
 	}
 	eff, err := ReadEffect(now.charter, e, l.Body)
 	if err != nil {
@@ -108,7 +108,7 @@ func (c Chain) CheckSuccession(s Succession) error {
 	waits, err := CheckLowering(c.marked(), c.Current(), s.Charter)
 	// SPEC: waited is true if and only if the successor waits under Lowering.
 	if err == nil && waits != s.Waited {
-		err = fmt.Errorf("charter %s: %w: it must say whether it waited", s.Charter.CID(), ErrLowers)
+		err = fmt.Errorf("rule set %s: %w: it must say whether it waited", s.Charter.CID(), ErrLowers)
 	}
 	return err
 }
@@ -116,7 +116,7 @@ func (c Chain) CheckSuccession(s Succession) error {
 // checkRoom refuses a successor of the last possible charter. A freeze for it would never end.
 func (c Chain) checkRoom() error {
 	if len(c.steps) >= MaxCharters {
-		return fmt.Errorf("charter after %s: %w: %d charters", c.Current().CID(), ErrTooLarge, len(c.steps))
+		return fmt.Errorf("rule set after %s: %w: %d rule sets", c.Current().CID(), ErrTooLarge, len(c.steps))
 	}
 	return nil
 }
@@ -279,7 +279,7 @@ func (c Chain) Stands(e Entry, name ident.CID) error {
 	}
 	start := startOf(c.steps[i].starts, e.Lane)
 	if e.Height <= start.Height || e.Height == start.Height+1 && e.Prev != start.Entry {
-		return fmt.Errorf("entry %s: %w: height %d of a charter that starts after %d", name, ErrVoid, e.Height, start.Height)
+		return fmt.Errorf("entry %s: %w: height %d of a rule set that starts after %d", name, ErrVoid, e.Height, start.Height)
 	}
 	if i == len(c.steps)-1 {
 		return nil
@@ -288,7 +288,7 @@ func (c Chain) Stands(e Entry, name ident.CID) error {
 	// at that height.
 	end := startOf(c.steps[i+1].starts, e.Lane)
 	if e.Height > end.Height || e.Height == end.Height && name != end.Entry {
-		return fmt.Errorf("entry %s: %w: height %d, the next charter starts after %d", name, ErrVoid, e.Height, end.Height)
+		return fmt.Errorf("entry %s: %w: height %d, the next rule set starts after %d", name, ErrVoid, e.Height, end.Height)
 	}
 	return nil
 }
@@ -343,7 +343,7 @@ func (c Chain) VerifyCounted(l Placement) (Receipt, NodeCertificate, error) {
 func (c Chain) CheckLate(r Receipt) error {
 	i := c.find(r.Charter)
 	if i+1 < len(c.steps) && Time(r.Time).After(c.steps[i+1].since.Add(LateReceipt)) {
-		return fmt.Errorf("%w: it was issued after its charter was replaced", ErrReceipt)
+		return fmt.Errorf("%w: it was issued after its rule set was replaced", ErrReceipt)
 	}
 	return nil
 }

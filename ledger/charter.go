@@ -128,9 +128,9 @@ func VerifyNextCharter(s ident.Signed, prev Charter) (Charter, error) {
 	case err != nil:
 		return Charter{}, err
 	case c.Number != prev.Number+1 || c.Prev != prev.cid || c.Vault != prev.ID():
-		return Charter{}, mismatch(LabelCharter, "does not follow charter %s", prev.cid)
+		return Charter{}, mismatch(LabelCharter, "does not follow rule set %s", prev.cid)
 	case c.Owner != prev.Owner || c.Network != prev.Network || c.Salt != prev.Salt:
-		return Charter{}, invalid(LabelCharter, "owner, network or salt differs from the charter before")
+		return Charter{}, invalid(LabelCharter, "owner, network or salt differs from the rule set before")
 	// SPEC: The version never decreases.
 	case c.V < prev.V:
 		return Charter{}, invalid(LabelCharter, "version %d after %d", c.V, prev.V)

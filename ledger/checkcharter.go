@@ -42,7 +42,7 @@ func checkFrost(v View, p Proposal, e Entry) error {
 	case !ok:
 		return nil
 	case s.Succeeds(e.Prev):
-		return fmt.Errorf("entry %s: %w: %s brings the next charter", e.CID(), ErrFrozen, e.Prev)
+		return fmt.Errorf("entry %s: %w: %s brings the next rule set", e.CID(), ErrFrozen, e.Prev)
 	case !s.Frozen() || e.Kind.Succeeds() || e.Lane == v.Charter().Owner && p.Bound() == e.CID():
 		return nil
 	}
@@ -63,7 +63,7 @@ func CheckFrozenAck(ch Charter, lane ident.PublicKey) error {
 func checkSuccession(v View, p Proposal, succession Succession, now time.Time) error {
 	s, ok := v.(SuccessionView)
 	if !ok {
-		return fmt.Errorf("%w: no charters are known", ErrKind)
+		return fmt.Errorf("%w: no rule sets are known", ErrKind)
 	}
 	if err := s.Chain().CheckSuccession(succession); err != nil {
 		return err

@@ -183,7 +183,7 @@ func checkReceipts(ch Charter, e Entry, segments []Segment, b SnapshotBody, hold
 		}
 		switch {
 		case r.Node != h.Node || r.Device != e.Lane || r.Charter != ch.CID() || r.Nonce != b.Nonce:
-			err = fmt.Errorf("%w: another node, device, charter or nonce", ErrReceipt)
+			err = fmt.Errorf("%w: another node, device, rule set or nonce", ErrReceipt)
 		case r.Later():
 			err = fmt.Errorf("%w: the nonce is zero", ErrReceipt)
 		case Time(r.Until).Before(rule.until):

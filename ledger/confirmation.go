@@ -35,7 +35,7 @@ func SignConfirmation(by ident.PrivateKey, ch Charter, at time.Time, reads int64
 	case !ok:
 		return ident.Signed{}, noGuardian(by.Public())
 	case len(ch.Secret) == 0:
-		return ident.Signed{}, invalid(LabelConfirm, "charter %s has no guardian shares", ch.CID())
+		return ident.Signed{}, invalid(LabelConfirm, "rule set %s has no guardian shares", ch.CID())
 	}
 	c := Confirmation{V: version, Vault: ch.ID(), Charter: ch.CID(), By: g.Key, Share: g.Share, Clock: Millis(at), Reads: reads}
 	if err := c.validate(); err != nil {
@@ -71,7 +71,7 @@ func VerifyConfirmation(s ident.Signed, charters []Charter) (Confirmation, error
 	case g.Share != c.Share || len(opened.Secret) == 0:
 		return Confirmation{}, mismatch(LabelConfirm, "not the share of guardian %q", g.Name)
 	case !SameShares(opened, now):
-		return Confirmation{}, fmt.Errorf("%s: %w: new shares were issued after charter %d", LabelConfirm, ErrCharter, opened.Number)
+		return Confirmation{}, fmt.Errorf("%s: %w: new shares were issued after rule set %d", LabelConfirm, ErrCharter, opened.Number)
 	}
 	return verified(c, check(s, c.By, LabelConfirm, c.Vault))
 }
@@ -91,7 +91,7 @@ func parseConfirmation(s ident.Signed) (Confirmation, error) {
 
 func (c Confirmation) validate() error {
 	if !structure(c.Vault) || !structure(c.Charter) || !validTime(c.Clock) {
-		return invalid(LabelConfirm, "vault, charter or clock")
+		return invalid(LabelConfirm, "vault, rule set or clock")
 	}
 	return nil
 }

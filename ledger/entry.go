@@ -141,7 +141,7 @@ func (e Entry) validate() error {
 	const what = LabelEntry
 	switch {
 	case !structure(e.Vault) || !structure(e.Charter) || !structure(e.Body):
-		return invalid(what, "vault, charter or body has a missing or invalid CID")
+		return invalid(what, "vault, rule set or body has a missing or invalid CID")
 	case e.Height < 1:
 		return invalid(what, "height %d", e.Height)
 	// SPEC: entry at height-1; absent at 1

@@ -23,7 +23,7 @@ var (
 	// what it was given for: another vault, place, entry, node or nonce.
 	ErrMismatch = errors.New("is about something else")
 	// ErrNotMember says that a voter is no member of the charter.
-	ErrNotMember = errors.New("not a member of the charter")
+	ErrNotMember = errors.New("not a member of the rule set")
 	// ErrExpired says that a certificate or grant is not valid at the time asked for.
 	ErrExpired = errkind.New(errkind.Clock, "not valid at this time")
 	// ErrNoQuorum says that there are fewer votes than the quorum.
@@ -45,7 +45,7 @@ var (
 	// ErrEarly says that the member's clock has not opened the attempt yet.
 	ErrEarly = errors.New("the attempt is ahead of the member's clock")
 	// ErrCharter says that the charter is not the one in force.
-	ErrCharter = errors.New("not the charter in force")
+	ErrCharter = errors.New("not the rule set in force")
 	// ErrForbidden says that the lane's key has no right to add this.
 	ErrForbidden = errors.New("no right to do this")
 	// ErrKind says that entries of this kind do not belong in this lane.
@@ -74,7 +74,7 @@ var (
 	ErrRefs = errors.New("reference set does not add up")
 	// ErrVoid says that an entry is above the place where the charter after its own
 	// starts, or does not go on from where its own starts.
-	ErrVoid = errors.New("entry is void under its charter")
+	ErrVoid = errors.New("entry is void under its rule set")
 	// ErrFrozen says that the member signs nothing more under this charter but what
 	// belongs to its successor.
 	ErrFrozen = errkind.New(errkind.Network, "frozen for a change of the vault's rules")
@@ -109,7 +109,7 @@ var (
 	ErrTooLate = errkind.New(errkind.Forbidden, "too late to undo the deletion")
 	// ErrClosing says that an entry refers to a segment that is being released. It
 	// comes in a *SegmentsError.
-	ErrClosing = errors.New("a segment that the entry refers to is being released")
+	ErrClosing = errors.New("a segment that the entry refers to is being deleted")
 	// ErrReleasing says that a hold names a snapshot that is being released.
 	ErrReleasing = errors.New("the snapshot is being deleted")
 	// ErrSuperseded says that a newer confirmation or drill report of the same signer is kept.

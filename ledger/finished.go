@@ -92,10 +92,10 @@ type FinishedList []byte
 func ParseFinishedList(p []byte) (FinishedList, error) {
 	for f := Finished(p); len(f) > 0; f = f[f.size():] {
 		if len(f) < finishedHead || len(f) < f.size() {
-			return nil, fmt.Errorf("finished releases: %w: the list is cut", ErrInvalid)
+			return nil, fmt.Errorf("finished deletions: %w: the list is cut", ErrInvalid)
 		}
 		if targets, segments := f.Counts(); targets < 1 || max(targets, segments) > MaxTargets || !validTime(f.Clock()) {
-			return nil, fmt.Errorf("finished releases: %w: counts or clock", ErrInvalid)
+			return nil, fmt.Errorf("finished deletions: %w: counts or clock", ErrInvalid)
 		}
 	}
 	return p, nil

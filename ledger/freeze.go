@@ -48,7 +48,7 @@ func VerifyFreeze(s ident.Signed, ch Charter) (Freeze, error) {
 		return Freeze{}, err
 	}
 	if f.Vault != ch.ID() || f.Charter != ch.CID() {
-		return Freeze{}, mismatch(LabelFreeze, "vault %s, charter %s", f.Vault, f.Charter)
+		return Freeze{}, mismatch(LabelFreeze, "vault %s, rule set %s", f.Vault, f.Charter)
 	}
 	if err := f.validate(); err != nil {
 		return Freeze{}, err
@@ -59,7 +59,7 @@ func VerifyFreeze(s ident.Signed, ch Charter) (Freeze, error) {
 
 func (f Freeze) validate() error {
 	if !structure(f.Charter) || !validTime(f.Clock) || len(f.Lanes) > MaxListedLanes {
-		return invalid(LabelFreeze, "charter, clock or number of lanes")
+		return invalid(LabelFreeze, "rule set, clock or number of lanes")
 	}
 	if !ascending(f.Lanes, func(l LaneStart) ident.PublicKey { return l.Lane }) {
 		return invalid(LabelFreeze, "lanes are not sorted or contain a duplicate")

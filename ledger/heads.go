@@ -65,7 +65,7 @@ func (h Heads) Lane(lane ident.PublicKey) LaneHead {
 
 func (h Heads) validate() error {
 	if !structure(h.Charter) || !validTime(h.Clock) || len(h.Lanes) > MaxListedLanes {
-		return invalid(LabelHeads, "charter, clock or number of lanes")
+		return invalid(LabelHeads, "rule set, clock or number of lanes")
 	}
 	if !ascending(h.Lanes, func(l LaneHead) ident.PublicKey { return l.Lane }) {
 		return invalid(LabelHeads, "lanes are not sorted or contain a duplicate")

@@ -35,7 +35,7 @@ func VerifyHeld(s ident.Signed, ch Charter, m Member, node ident.PublicKey) (Hel
 
 func (h Held) validate() error {
 	if !structure(h.Charter) || !validTime(h.Clock) || h.Shards < 0 || h.Bytes < 0 || h.Shards == 0 && h.Bytes != 0 {
-		return invalid(LabelHeld, "charter, clock or figures")
+		return invalid(LabelHeld, "rule set, clock or figures")
 	}
 	return nil
 }

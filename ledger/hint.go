@@ -49,7 +49,7 @@ func VerifyVaultHint(s ident.Signed, vault ident.CID) (VaultHint, error) {
 func (h *VaultHint) validate(vault ident.CID) error {
 	const what = LabelVaultHint
 	if h.Charter.CID() != vault {
-		return mismatch(what, "charter %s", h.Charter.CID())
+		return mismatch(what, "rule set %s", h.Charter.CID())
 	}
 	ch, err := VerifyFirstCharter(h.Charter)
 	if err != nil {

@@ -65,7 +65,7 @@ func (c Case) Judge(f Facts, now time.Time) (CaseState, string) {
 	case len(c.Undone) > 0:
 		return StateUndone, "one of its deletions was undone"
 	case r.Charter != f.Charter.CID():
-		return StateVoid, "another charter is in force"
+		return StateVoid, "another rule set is in force"
 	case f.Revoked:
 		return StateVoid, "the requester no longer has permission"
 	}

@@ -69,7 +69,7 @@ func VerifyLoss(p LossProof, ch Charter) (Loss, error) {
 
 func (l Loss) validate() error {
 	if !structure(l.Vault) || !structure(l.Charter) || l.Vote.IsZero() || l.Next.IsZero() || l.Next == l.Vote || !validTime(l.Clock) {
-		return invalid(LabelLoss, "vault, charter, vote keys or clock")
+		return invalid(LabelLoss, "vault, rule set, vote keys or clock")
 	}
 	return nil
 }

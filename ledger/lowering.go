@@ -40,7 +40,7 @@ func lowersMembers(base, next Charter) []string {
 }
 
 // cyclesMembers keeps a quorum of members that have never left. One that was out cannot undo what was
-// released meanwhile, and its time to undo earlier releases has run on.
+// released meanwhile, and its time to undo earlier deletions has run on.
 //
 // SPEC: removes or adds a member, and more than f have then been removed or added since the newer
 // base; one that returns counts as both

@@ -72,7 +72,7 @@ func (o Opinion) validate(stance Stance) error {
 	case stance.Label() == "":
 		return invalid("opinion", "stance %.20q is not known", string(stance))
 	case !structure(o.Vault) || !structure(o.Charter) || !structure(o.Request):
-		return invalid(stance.Label(), "vault, charter or request has a missing or invalid CID")
+		return invalid(stance.Label(), "vault, rule set or request has a missing or invalid CID")
 	case !validTime(o.Clock):
 		return invalid(stance.Label(), "clock %d", o.Clock)
 	}

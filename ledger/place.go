@@ -24,7 +24,7 @@ func (p Place) String() string {
 func (p Place) validate(what ident.Label) error {
 	switch {
 	case !structure(p.Vault) || !structure(p.Charter):
-		return invalid(what, "vault or charter has a missing or invalid CID")
+		return invalid(what, "vault or rule set has a missing or invalid CID")
 	case p.Height < 1 || p.Attempt < 0:
 		return invalid(what, "height %d, attempt %d", p.Height, p.Attempt)
 	}
@@ -37,7 +37,7 @@ func (p Place) under(ch Charter, what ident.Label) error {
 		return err
 	}
 	if p.Vault != ch.ID() || p.Charter != ch.CID() {
-		return mismatch(what, "vault %s, charter %s", p.Vault, p.Charter)
+		return mismatch(what, "vault %s, rule set %s", p.Vault, p.Charter)
 	}
 	return nil
 }

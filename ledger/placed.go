@@ -62,7 +62,7 @@ func VerifyPlaced(s ident.Signed, ch Charter, m Member, nonce [16]byte, asked []
 
 func (p Placed) validate() error {
 	if !structure(p.Charter) || !validTime(p.Clock) || len(p.Shards) > MaxNames {
-		return invalid(LabelPlaced, "charter, clock or number of shards")
+		return invalid(LabelPlaced, "rule set, clock or number of shards")
 	}
 	for _, s := range p.Shards {
 		if !structure(s.Segment) || s.Index < 0 || s.Index >= erasure.MaxShards || !validTime(s.Time) || s.Node.IsZero() && (s.Time != 0 || s.Found) {

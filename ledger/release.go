@@ -54,7 +54,7 @@ func (r Release) CID() ident.CID { return r.cid }
 
 func (r Release) validate() error {
 	if !structure(r.Vault) || !structure(r.Charter) || !structure(r.Request) {
-		return invalid(labelRelease, "vault, charter or request has a missing or invalid CID")
+		return invalid(labelRelease, "vault, rule set or request has a missing or invalid CID")
 	}
 	// SPEC: sorted, none twice, at most 4,096.
 	if !validNames(r.Segments) {
@@ -98,7 +98,7 @@ func (c Consent) verify(s ident.Signed, label ident.Label, ch Charter, release i
 		return err
 	}
 	if c.Vault != ch.ID() || c.Charter != ch.CID() || c.Release != release {
-		return mismatch(label, "release %s under charter %s", c.Release, c.Charter)
+		return mismatch(label, "deletion %s under rule set %s", c.Release, c.Charter)
 	}
 	_, err := ch.voter(s, c.Operator, label)
 	return err
@@ -106,7 +106,7 @@ func (c Consent) verify(s ident.Signed, label ident.Label, ch Charter, release i
 
 func (c Consent) validate(label ident.Label) error {
 	if !structure(c.Vault) || !structure(c.Charter) || !structure(c.Release) || !validTime(c.Clock) {
-		return invalid(label, "vault, charter, release or clock")
+		return invalid(label, "vault, rule set, deletion or clock")
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func VerifyReleaseCertificate(p []byte, ch Charter) (ReleaseCertificate, error) 
 	case err != nil:
 		return ReleaseCertificate{}, err
 	case c.release.Vault != ch.ID() || c.release.Charter != ch.CID():
-		return ReleaseCertificate{}, mismatch(labelReleased, "vault %s, charter %s", c.release.Vault, c.release.Charter)
+		return ReleaseCertificate{}, mismatch(labelReleased, "vault %s, rule set %s", c.release.Vault, c.release.Charter)
 	}
 	return verified(c, checkWords(c.Consents, ch, labelReleased, func(s ident.Signed) (ident.PublicKey, error) {
 		w, err := VerifyConsent(s, ch, c.release.cid)

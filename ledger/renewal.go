@@ -39,7 +39,7 @@ func (c Case) next(inForce Charter) Charter {
 	return Charter{}
 }
 
-// countedVetoers is Vetoers without those that OnlyOwnerVetoes excludes. Earlier versions stored their vetoes.
+// countedVetoers is Vetoers without those that OnlyOwnerVetoes excludes. Their vetoes may be stored all the same.
 func (c Case) countedVetoers(inForce, next Charter) []ident.PublicKey {
 	vetoers := c.Vetoers()
 	if len(vetoers) == 0 || !c.request.OnlyOwnerVetoes(inForce, next) {

@@ -90,7 +90,7 @@ func (r Request) validate() error {
 	const what = LabelRequest
 	switch {
 	case !structure(r.Vault) || !structure(r.Charter):
-		return invalid(what, "vault or charter has a missing or invalid CID")
+		return invalid(what, "vault or rule set has a missing or invalid CID")
 	case len(r.Reason) > MaxReason || !utf8.ValidString(r.Reason):
 		return invalid(what, "reason")
 	case !validTime(r.Clock):

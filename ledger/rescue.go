@@ -55,7 +55,7 @@ func readRescue(prev Charter, e Entry, body []byte) (Succession, error) {
 	case err != nil:
 		return Succession{}, err
 	case r.By != prev.Owner || r.Charter != prev.CID() || r.Successor != b.Charter.CID():
-		return Succession{}, mismatch(LabelRequest, "successor %s of charter %s", r.Successor, r.Charter)
+		return Succession{}, mismatch(LabelRequest, "successor %s of rule set %s", r.Successor, r.Charter)
 	}
 	losses, err := VerifyLosses(r.Losses, prev)
 	if err != nil {

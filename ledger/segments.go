@@ -55,7 +55,7 @@ func VerifySegments(s ident.Signed, ch Charter, m Member, nonce [16]byte, asked 
 
 func (a Segments) validate() error {
 	if !structure(a.Charter) || !validTime(a.Clock) || len(a.States) > MaxStates {
-		return invalid(LabelSegments, "charter, clock or number of segments")
+		return invalid(LabelSegments, "rule set, clock or number of segments")
 	}
 	for _, st := range a.States {
 		if st.State < SegmentUnknown || st.State > SegmentCertified {

@@ -101,7 +101,7 @@ func (r AuditReport) Sighting(node ident.PublicKey, loss time.Duration) (Sightin
 	s.Excused = time.Duration(min(excused, longest)) * time.Millisecond
 	s.Silent = s.Excused + time.Duration(min(down, longest))*time.Millisecond
 	if h.State != HolderGone && h.Down+h.Excused == 0 {
-		// An earlier version says only since when: it may have been off itself meanwhile.
+		// Such a report says only since when: its member may have been off itself meanwhile.
 		s.Silent = min(s.Silent, max(loss-1, 1))
 		s.Excused = min(s.Excused, s.Silent)
 	}
@@ -111,8 +111,8 @@ func (r AuditReport) Sighting(node ident.PublicKey, loss time.Duration) (Sightin
 // longest is the longest absence that is told from others, in ms: 30 years.
 const longest = 30 * 365 * 24 * 3600 * 1000
 
-// absence is how long a report says that a holder has not served, in ms. Members of
-// earlier versions say only since when it is as it is.
+// absence is how long a report says that a holder has not served, in ms. A report
+// without those counts says only since when it is as it is.
 func (h HolderReport) absence(clock int64) (down, excused int64) {
 	since := max(clock-h.Since, 1)
 	switch {

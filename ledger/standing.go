@@ -59,7 +59,7 @@ func VerifyStanding(s ident.Signed, ch Charter, m Member, nonce [16]byte, asked 
 
 func (a Standing) validate() error {
 	if !structure(a.Charter) || !validTime(a.Clock) || len(a.States) > MaxStates {
-		return invalid(LabelStanding, "charter, clock or number of releases")
+		return invalid(LabelStanding, "rule set, clock or number of deletions")
 	}
 	for _, st := range a.States {
 		certified := st.State == ReleaseCertified

@@ -86,7 +86,7 @@ func readSuccession(prev Charter, e Entry, body []byte) (Succession, error) {
 	// SPEC: The entry directly follows the highest certificate of the owner's lane in the
 	// freezes.
 	if own := startOf(frozen, e.Lane); e.Height != own.Height+1 || e.Prev != own.Entry {
-		return Succession{}, fmt.Errorf("%w: charter at height %d, the owner's lane was frozen at %d", ErrFork, e.Height, own.Height)
+		return Succession{}, fmt.Errorf("%w: rule set at height %d, the owner's lane was frozen at %d", ErrFork, e.Height, own.Height)
 	}
 	s := Succession{Signed: b.Charter, Charter: next, Waited: b.Waited, Passed: b.Passed, Frozen: frozen}
 	s.Starts = Starts([]Freeze{{Lanes: frozen}, {Lanes: []LaneStart{{Lane: e.Lane, Height: e.Height, Entry: e.CID()}}}})

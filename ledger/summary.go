@@ -65,7 +65,7 @@ func ParseSummaries(p []byte) (Summaries, error) {
 	l := Summaries{string(p)}
 	for i := 1; i < l.Len(); i++ {
 		if l.charter(i-1) >= l.charter(i) {
-			return Summaries{}, invalid("summaries", "charters do not ascend")
+			return Summaries{}, invalid("summaries", "rule sets do not ascend")
 		}
 	}
 	return l, nil

@@ -45,7 +45,7 @@ func VerifyUndo(s ident.Signed, vault ident.CID) (Undo, error) {
 
 func (u Undo) validate() error {
 	if !structure(u.Vault) || !structure(u.Charter) || !structure(u.Release) || !validTime(u.Clock) {
-		return invalid(LabelUndo, "vault, charter, release or clock")
+		return invalid(LabelUndo, "vault, rule set, deletion or clock")
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func ReadUndoCertificate(p []byte) (UndoCertificate, error) {
 		return UndoCertificate{}, err
 	}
 	if !structure(c.Vault) || !structure(c.Charter) || !structure(c.Release) {
-		return UndoCertificate{}, invalid(labelUndoing, "vault, charter or release has a missing or invalid CID")
+		return UndoCertificate{}, invalid(labelUndoing, "vault, rule set or deletion has a missing or invalid CID")
 	}
 	return c, nil
 }
@@ -119,7 +119,7 @@ func VerifyUndoCertificate(p []byte, ch Charter) (UndoCertificate, error) {
 	case err != nil:
 		return UndoCertificate{}, err
 	case c.Vault != ch.ID() || c.Charter != ch.CID():
-		return UndoCertificate{}, mismatch(labelUndoing, "vault %s, charter %s", c.Vault, c.Charter)
+		return UndoCertificate{}, mismatch(labelUndoing, "vault %s, rule set %s", c.Vault, c.Charter)
 	}
 	return verified(c, checkWords(c.Undone, ch, labelUndoing, func(s ident.Signed) (ident.PublicKey, error) {
 		w, err := VerifyUndone(s, ch, c.Release)

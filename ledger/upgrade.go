@@ -10,7 +10,7 @@ import (
 
 // UpgradeNotice stands in every member's reason for the state of a request to upgrade. Older
 // programs print that reason, and cannot read the successor.
-const UpgradeNotice = "upgrade to charter version 2, which older programs cannot watch: update holdfast and run guardian confirm, or veto"
+const UpgradeNotice = "upgrade to version 2 of the rules, which older programs cannot watch: update holdfast and run guardian confirm, or veto"
 
 // Upgrades reports whether next has a later version than prev.
 func Upgrades(prev, next Charter) bool { return next.V > prev.V }
@@ -55,7 +55,7 @@ func checkReaders(prev, next Charter, words []MemberKey) error {
 		}
 		reads := func(k MemberKey) bool { return k.Operator == m.Operator && k.Node == m.Node && k.Reads >= next.V }
 		if !slices.ContainsFunc(words, reads) {
-			return fmt.Errorf("%w: %s has not stated that its program reads charters of version %d", ErrForbidden, m.Name, next.V)
+			return fmt.Errorf("%w: %s has not stated that its program reads rule sets of version %d", ErrForbidden, m.Name, next.V)
 		}
 	}
 	return nil

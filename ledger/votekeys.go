@@ -59,13 +59,13 @@ func CheckVoteKeys(prev, next Charter, now time.Time) error {
 	for _, p := range next.Keys {
 		k, err := VerifyKeyProof(p, prev, now)
 		if err != nil {
-			return fmt.Errorf("charter %d: %w", next.Number, err)
+			return fmt.Errorf("rule set %d: %w", next.Number, err)
 		}
 		own[k.Vote] = k
 	}
 	for _, m := range next.renewed(prev) {
 		if k, ok := own[m.Vote]; !ok || k.Operator != m.Operator || k.Node != m.Node {
-			return fmt.Errorf("%w: charter %d has a new vote key for %s that its node has not signed: %s", ErrForbidden, next.Number, m.Name, askAnew)
+			return fmt.Errorf("%w: rule set %d has a new vote key for %s that its node has not signed: %s", ErrForbidden, next.Number, m.Name, askAnew)
 		}
 	}
 	return checkReaders(prev, next, slices.Collect(maps.Values(own)))

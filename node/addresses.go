@@ -9,7 +9,7 @@ import (
 	"holdfast/p2p"
 )
 
-// earlierContacts returns the addresses that an earlier release has remembered, unless the address book has other nodes.
+// earlierContacts returns the addresses of the file of contacts, unless the address book has other nodes.
 func (n *Node) earlierContacts() []string {
 	if n.hadContacts = len(n.addresses.Read(n.config.Network, []ident.PublicKey{n.keys.Cert.Node})) > 1; n.hadContacts {
 		return nil

@@ -77,7 +77,7 @@ type Withdrawal struct {
 func WithdrawInvitations(ctx context.Context, dir, name string) (Withdrawal, error) {
 	v, a, err := orderNetwork(ctx, dir, networkOrder{Withdraw: name})
 	if err == nil && a.Withdrawn == 0 { // it has taken the order for a look
-		err = errors.New("the node still runs an earlier release; restart it, and run the same command again")
+		err = errors.New("the node still runs an older program; restart it, and run the same command again")
 	}
 	if err != nil {
 		return Withdrawal{}, fmt.Errorf("withdraw: %w", err)

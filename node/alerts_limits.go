@@ -23,7 +23,7 @@ type LimitStatus struct {
 const (
 	limitLedgers = "vaults whose ledgers are here"
 	limitVaults  = "vaults that have shards here"
-	limitKeys    = "vote keys not yet used by a charter"
+	limitKeys    = "vote keys not yet used by a rule set"
 	limitEntries = "entries of the fullest vault"
 	limitLanes   = "devices that have ever added to one vault"
 	limitBytes   = "bytes of ledgers, within a vault's quota or the node's capacity"

@@ -157,7 +157,7 @@ func (c *checker) run(ctx context.Context) error {
 		}
 		present, c.report.Objects, c.report.Bytes = append(present, o), c.report.Objects+1, c.report.Bytes+w.size
 	}
-	for _, o := range present { // the copy of an earlier release has no spares, and is whole without them
+	for _, o := range present { // a copy may have no spares, and is whole without them
 		if spares := c.versions[o.AsSpare()]; len(spares) > 0 {
 			wanted[o.AsSpare()], present = want{anySize, wanted[o].held}, append(present, o.AsSpare())
 			c.report.Objects, c.report.Bytes = c.report.Objects+1, c.report.Bytes+spares[0].Size

@@ -77,7 +77,7 @@ func (m *mirror) deleteDue(ctx context.Context, freed map[layout.Object]ident.CI
 		}
 	}
 	if err := forAll(ctx, due, m.deleteOne); err != nil {
-		return fmt.Errorf("delete released data: %w", err)
+		return fmt.Errorf("erase deleted data: %w", err)
 	}
 	return nil
 }

@@ -37,8 +37,8 @@ func isIntactParity(ctx context.Context, s remote.Store, v remote.Version) (bool
 
 func (m *mirror) lacksOnlySpare(o layout.Object) bool { return !m.lacks(o) && m.lacks(o.AsSpare()) }
 
-// addSpares stores those of the ledger's files, and then the parity that was not stored with its shard, as in the
-// copy of an earlier release. What the vault cannot give now is left to the next run.
+// addSpares stores those of the ledger's files, and then the parity that was not stored with its shard, as in a
+// copy without any. What the vault cannot give now is left to the next run.
 func (m *mirror) addSpares(ctx context.Context, p *plan) error {
 	bare := p.only(m.lacksOnlySpare)
 	files := slices.Concat(bare.chains()...)

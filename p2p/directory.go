@@ -29,10 +29,10 @@ type Node struct {
 	Reads       int64         // the newest version of the charter that its program reads; 0 before a hello
 	Proved      string        // the direct address at which it had proved its key when it last answered; "" if there was none
 	Closed      Families      // in which others have failed to dial it
-	Run         int64         // a random number that it draws at each start; 0 before a hello, and up to 1.2.0
+	Run         int64         // a random number that it draws at each start; 0 before a hello, or if that has none
 
 	Partial      partial.Drain // which shards it offers to others; only a hello says so
-	KnowsPartial bool          // as a member, it follows the partial drains of others; false before a hello, and up to 1.3.0
+	KnowsPartial bool          // as a member, it follows the partial drains of others; false unless a hello says so
 
 	reserved bool              // it holds a reservation at this host
 	behind   []ident.PublicKey // nodes that hold a reservation there

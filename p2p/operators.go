@@ -101,7 +101,7 @@ type Search struct {
 
 // NodesOf returns the live nodes of some operators, as Nodes does those of the network. It
 // greets no others, unless too few operators answer. Then it walks, and looks for all nodes if one of them has
-// no node that is known or found under his key: those of earlier versions announce themselves to everybody only, and strangers
+// no node that is known or found under his key: some nodes announce themselves to everybody only, and strangers
 // can crowd out the others.
 func (h *Host) NodesOf(ctx context.Context, q Search) ([]Node, error) {
 	if len(q.Operators) == 0 {

@@ -120,7 +120,7 @@ func (c CreateOptions) version() int64 { return cmp.Or(c.Version, ledger.NewestC
 // checkSettings refuses what the members would refuse.
 func (c CreateOptions) checkSettings() error {
 	if c.Version < 0 || c.Version > ledger.NewestCharter {
-		return fmt.Errorf("charter: %w %d", ledger.ErrVersion, c.Version)
+		return fmt.Errorf("rule set: %w %d", ledger.ErrVersion, c.Version)
 	}
 	if c.Rights.ValidUnder(ledger.Charter{V: c.version()}) != nil {
 		return devices.ErrNoGateways

@@ -19,7 +19,7 @@ const MaxBook = 64 << 20
 var ErrBook = errors.New("the list of removed and revoked keys is damaged")
 
 // BookFile returns the file in a vault's folder that has this machine's Book, for both access keys and tokens.
-// It is not part of their files, because those are copied over each other, and earlier releases refuse new fields.
+// It is not part of their files, because those are copied over each other, and their readers may refuse new fields.
 func BookFile(vaultDir string) string { return filepath.Join(vaultDir, "revoked-keys") }
 
 func bookBeside(keyFile string) string { return BookFile(filepath.Dir(keyFile)) }

@@ -6,7 +6,7 @@ import (
 	"holdfast/bucket/table"
 )
 
-// A transaction's author is encoded as one more change. An earlier release takes it for a row of the store's own, which
+// A transaction's author is encoded as one more change. A reader without authors takes it for a row of the store's own, which
 // each transaction replaces and which nothing reads.
 const (
 	authorKey = "\x00a"

@@ -58,7 +58,7 @@ type run struct {
 	Weight int64  `cbor:"weight"`
 	Chunks []byte `cbor:"chunks"`
 
-	// Earlier releases ignore these, and drop them when they write.
+	// These may be absent: a writer that does not know them drops them.
 	Sorted bool   `cbor:"sorted,omitempty"` // its keys ascend, as those of a base always do
 	Bounds []byte `cbor:"bounds,omitempty"` // a key between each two chunks
 }

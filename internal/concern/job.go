@@ -10,7 +10,7 @@ import (
 // OfJob returns the only concern in a job's record. Each alarm, as jobs.State.Alarm names it, is a new occasion of it.
 func OfJob(alarm string) Concern { return Concern{Kind: "job", Severity: Critical, Occasion: alarm} }
 
-// earlierJobRecord reads a job's file as releases up to 1.0.0 wrote it: the last alarm of each route, without a time.
+// earlierJobRecord reads a job's file that has only the last alarm of each route, without a time.
 // Anything else gives an empty record.
 func earlierJobRecord(stored []byte) record {
 	told := record{}

@@ -49,7 +49,7 @@ func (x index) putCharter(s ident.Signed) error {
 func (x index) charter() (ident.Signed, error) {
 	var s ident.Signed
 	if err := wire.Decode(x.get(aboutBucket, []byte(aboutCharter)), &s); err != nil {
-		return ident.Signed{}, fmt.Errorf("read charter: %w", err)
+		return ident.Signed{}, fmt.Errorf("read rule set: %w", err)
 	}
 	return s, nil
 }

@@ -13,7 +13,7 @@ import (
 // only the new ones. It keeps the last ledger.MaxAmended, and begins anew with a new database.
 // What was stored before the first amendment needs none: a member without a bookmark is told of a gap.
 
-// Keys of aboutBucket. Releases up to 1.5.0 have left the key "noted" there, which nothing reads.
+// Keys of aboutBucket. It may also have the key "noted", which nothing reads.
 const (
 	aboutAmendments = "amendments" // how many there have been
 	aboutAmended    = "amended "   // followed by a number: a random tag, and the request
@@ -51,7 +51,7 @@ func (x index) amendment(n int64) (at ledger.Bookmark, request ident.CID) {
 	if len(row) < tagSize {
 		return at, request
 	}
-	request, _ = ident.CIDFromBytes(row[tagSize:]) // none where a release up to 1.5.0 has marked a gap
+	request, _ = ident.CIDFromBytes(row[tagSize:]) // none in a row that only marks a gap
 	return ledger.Bookmark{Number: n, Tag: [tagSize]byte(row)}, request
 }
 

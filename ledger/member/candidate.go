@@ -64,7 +64,7 @@ func (v *view) passedAs(successor ledger.Charter, counts func(ledger.Case) bool)
 	if v.failed(err) {
 		return err
 	}
-	refusal := fmt.Errorf("%w: no request for charter %s is here", ledger.ErrLowers, successor.CID())
+	refusal := fmt.Errorf("%w: no request for rule set %s is here", ledger.ErrLowers, successor.CID())
 	for _, id := range requests {
 		c, err := v.gather(id)
 		if v.failed(err) {

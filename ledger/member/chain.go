@@ -18,7 +18,7 @@ import (
 const linkVersion = 1
 
 // chain returns the charters that are kept, from the first on. Only Append judges them, as it did when
-// they came: earlier versions stored links that are too long for ParseLink, and one of a stranger's vault
+// they came: a stored link may be too long for ParseLink, and one of a stranger's vault
 // would keep the store closed for all others.
 func (x index) chain(chain ledger.Chain) (ledger.Chain, error) {
 	err := x.bucket(chartersBucket).ForEach(func(_, p []byte) error {
@@ -30,7 +30,7 @@ func (x index) chain(chain ledger.Chain) (ledger.Chain, error) {
 		return err
 	})
 	if err != nil {
-		return chain, fmt.Errorf("read charter %d: %w", chain.Len()+1, err)
+		return chain, fmt.Errorf("read rule set %d: %w", chain.Len()+1, err)
 	}
 	return chain, nil
 }
@@ -124,7 +124,7 @@ func (v *vault) succeed(link ledger.Link) error {
 		err = v.store.keys.mark(next.Current())
 	}
 	if err != nil {
-		return fmt.Errorf("keep charter: %w", err)
+		return fmt.Errorf("keep rule set: %w", err)
 	}
 	var after *constitution
 	var unfiled int
@@ -154,7 +154,7 @@ func (v *vault) succeed(link ledger.Link) error {
 	})
 	if err == nil {
 		v.count(unfiled)
-		v.store.cfg.Log.Info("new charter in force", "vault", v.id, "number", next.Len(), "charter", next.Current().CID())
+		v.store.cfg.Log.Info("new rule set in force", "vault", v.id, "number", next.Len(), "charter", next.Current().CID())
 	}
 	return err
 }

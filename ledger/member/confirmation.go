@@ -93,7 +93,7 @@ func (v *vault) charters() []ledger.Charter { return v.chain().Since(v.id) }
 // flush: it may have other shares, and what was confirmed of the old ones is dropped.
 func (x index) newest(charters []ledger.Charter) error {
 	if x.get(chartersBucket, number(int64(len(charters)+1))) != nil {
-		return fmt.Errorf("%w: another charter is taking effect", ledger.ErrCharter)
+		return fmt.Errorf("%w: another rule set is taking effect", ledger.ErrCharter)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (s *Store) Consent(vault ident.CID, asker ident.PublicKey, release []byte) 
 		return ident.Signed{}, err
 	}
 	if r.Vault != v.id || r.Charter != v.inForce().CID() {
-		return ident.Signed{}, fmt.Errorf("%w: release under %s", ledger.ErrCharter, r.Charter)
+		return ident.Signed{}, fmt.Errorf("%w: deletion under %s", ledger.ErrCharter, r.Charter)
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
@@ -113,7 +113,7 @@ func (c *consenting) judge(x index) error {
 	case err != nil:
 		return err
 	case answer == alreadyUndone:
-		return fmt.Errorf("%w: the release was undone", ledger.ErrSettled)
+		return fmt.Errorf("%w: the deletion was undone", ledger.ErrSettled)
 	case c.given:
 		return nil
 	}
@@ -126,7 +126,7 @@ func (c *consenting) judge(x index) error {
 		return err
 	}
 	if about.Asked().Kind == ledger.RequestCharter {
-		return fmt.Errorf("%w: the request is about a charter", ledger.ErrMismatch)
+		return fmt.Errorf("%w: the request is about a rule set", ledger.ErrMismatch)
 	}
 	if err := v.passed(x, about, now); err != nil {
 		return err

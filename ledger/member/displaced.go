@@ -11,7 +11,7 @@ import (
 
 // Releases name segments, and holders erase by name; members reckon in numbers. The two part ways when a
 // head is replaced: its numbers go to other segments, and its segments may get other numbers. A member
-// cannot tell that a head is final, so it may have consented. Earlier versions certified such releases too.
+// cannot tell that a head is final, so it may have consented. A stored release may be certified all the same.
 //
 // SPEC: A consent or certificate does not cover other segments that take the numbers of a replaced head,
 // and its own segments cannot be introduced again (35).

@@ -199,7 +199,7 @@ func (v *vault) noteVeto(request ident.CID, by ident.PublicKey) error {
 
 func (v *vault) checkOpinion(x index, c ledger.Case, stance ledger.Stance, o ledger.Opinion, now time.Time) error {
 	if c.Asked().Charter != v.inForce().CID() {
-		return fmt.Errorf("%w: another charter is in force", ledger.ErrSettled)
+		return fmt.Errorf("%w: another rule set is in force", ledger.ErrSettled)
 	}
 	known := &view{index: x, charter: v.inForce()}
 	if err := c.Asked().CheckVoice(known, stance, o.By, now); err != nil || known.err != nil {
@@ -325,7 +325,7 @@ func (s *Store) Cases(vault, after ident.CID, since int64) ([][]byte, error) {
 		for _, l := range order[:min(len(order), MaxCases)] {
 			p, err := v.tell(x, l.id)
 			if l.rank == rankInert && errors.Is(err, ledger.ErrTooLarge) {
-				continue // an earlier version has taken it: see successorOf
+				continue // it was stored without that check: see successorOf
 			}
 			if err != nil {
 				return err
@@ -386,11 +386,11 @@ func (v *vault) releasedState(x index, c ledger.Case) (ledger.CaseState, string,
 		return ledger.StateCertified, "this member has accepted an undo, but a quorum has not yet: run release undo to finish it; if it is too late, run forget SNAPSHOT again", nil
 	}
 	if _, latest := x.latestReleases(); !slices.ContainsFunc(latest, func(id ident.CID) bool { return slices.Contains(c.Releases, id) }) {
-		return ledger.StateCertified, "carried out; later requests release what is left", nil
+		return ledger.StateCertified, "carried out; later requests delete what is left", nil
 	}
 	state, why, err := v.shownState(x, c)
 	if state != ledger.StatePassed {
-		why = fmt.Sprintf("nothing more is released: %s: %s", state, why)
+		why = fmt.Sprintf("nothing more is deleted: %s: %s", state, why)
 	}
 	return ledger.StateCertified, why, err
 }

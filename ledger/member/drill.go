@@ -13,8 +13,8 @@ import (
 	"holdfast/ledger"
 )
 
-// The newest drill report of each device is one file. The database does not know of it, so an
-// earlier release opens the same folder.
+// The newest drill report of each device is one file. The database does not know of it, so a
+// program without drills opens the same folder.
 //
 //	drill/<device's key hex>
 

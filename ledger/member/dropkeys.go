@@ -11,7 +11,7 @@ import (
 // nobody who breaks in later signs another past with them. Answers are heads over a
 // nonce, in any order; a quorum of the members has to say by them that the charter in
 // force is in force with them too. Fewer is ErrNoQuorum, and destroys nothing. The vote
-// key of the node's certificate, under which charters of earlier versions stand, stays:
+// key of the node's certificate, under which charters without vote keys of their own stand, stays:
 // it signs receipts.
 func (s *Store) DropKeys(vault ident.CID, nonce [16]byte, answers []ident.Signed) error {
 	v, err := s.vault(vault)

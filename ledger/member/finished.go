@@ -149,7 +149,7 @@ func (s *Store) FinishedSummary(vault ident.CID, before time.Time) (sum ledger.F
 		return nil
 	})
 	if err != nil {
-		return sum, fmt.Errorf("read finished releases: %w", err)
+		return sum, fmt.Errorf("read finished deletions: %w", err)
 	}
 	if sum.Others, err = v.readFiled(others[:min(len(others), maxOthers)]); len(sum.Others) < len(others) {
 		sum.Last = others[len(sum.Others)].seq - 1

@@ -24,7 +24,7 @@ func (s *Store) FollowUndo(vault ident.CID, certificate []byte, nonce [16]byte, 
 	ch := v.inForce()
 	undone := saying(ch, u.Release, nonce, answers, func(st ledger.Standing) bool { return st.States[0].State == ledger.ReleaseUndone })
 	if undone < ch.Quorum() {
-		return fmt.Errorf("follow undo of release %s: %w: confirmed by %d of %d members", u.Release, ledger.ErrNoQuorum, undone, ch.Quorum())
+		return fmt.Errorf("follow undo of deletion %s: %w: confirmed by %d of %d members", u.Release, ledger.ErrNoQuorum, undone, ch.Quorum())
 	}
 	return s.takeUndo(vault, certificate, true)
 }

@@ -67,7 +67,7 @@ func (v *vault) maySign() error {
 	case v.hasForgotten(c.key.Public()):
 		return fmt.Errorf("vault %s: %w", v.id, ErrForgotten)
 	case !c.ready:
-		return fmt.Errorf("vault %s: %w: entries before its charter are missing here", v.id, ledger.ErrBehind)
+		return fmt.Errorf("vault %s: %w: entries before its rule set are missing here", v.id, ledger.ErrBehind)
 	}
 	return nil
 }

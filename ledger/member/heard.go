@@ -33,7 +33,7 @@ func (x index) hear(receipt ident.CID, operator, from ident.PublicKey, ch ledger
 	tellers := 0
 	for _, m := range ch.Members {
 		told := x.get(heardBucket, append(receipt.Bytes(), m.Operator.Bytes()...))
-		if m.Operator == from || bytes.Equal(told, operator.Bytes()) || len(told) == 1 { // earlier versions noted no operator
+		if m.Operator == from || bytes.Equal(told, operator.Bytes()) || len(told) == 1 { // such a row names no operator
 			tellers++
 		}
 	}

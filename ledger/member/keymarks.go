@@ -42,7 +42,7 @@ func (r *keyring) marked(public ident.PublicKey) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// markKeys adds the marks that earlier versions did not write. A full disk does not keep the store closed.
+// markKeys adds the marks that are missing. A full disk does not keep the store closed.
 func (s *Store) markKeys() {
 	for _, v := range s.vaults {
 		if err := s.keys.mark(v.inForce()); err != nil {

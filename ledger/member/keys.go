@@ -308,7 +308,7 @@ func (s *Store) keepOwnKey(next ledger.Charter) error {
 		return err
 	}
 	if _, ok := s.keyOf(next); !ok {
-		return fmt.Errorf("%w: charter %d names vote key %s for this node, which does not have it", ledger.ErrForbidden, next.Number, m.Vote.Short())
+		return fmt.Errorf("%w: rule set %d names vote key %s for this node, which does not have it", ledger.ErrForbidden, next.Number, m.Vote.Short())
 	}
 	return nil
 }

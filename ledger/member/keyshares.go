@@ -113,7 +113,7 @@ func (v *vault) checkOtherNonce() error {
 	if _, lost := v.store.VotesLost(v.id); !named || lost {
 		return nil
 	}
-	return fmt.Errorf("vault %s: %w: this node gives vote keys only for the successor of charter %d", v.id, ledger.ErrBehind, v.inForce().Number)
+	return fmt.Errorf("vault %s: %w: this node gives vote keys only for the successor of rule set %d", v.id, ledger.ErrBehind, v.inForce().Number)
 }
 
 // PendingKeys returns how many keys wait that strangers have asked for.

@@ -38,8 +38,8 @@ func (x index) idleConsents(inForce ident.CID) (old []ident.CID, err error) {
 	return old, err
 }
 
-// letGoOld does the same for vaults whose charter came into force when members of a former version
-// kept such consents for ever.
+// letGoOld does the same for vaults whose charter came into force without that step, and that would
+// keep such consents for ever.
 func (s *Store) letGoOld() error {
 	for _, v := range s.vaults {
 		var old []ident.CID

@@ -29,7 +29,7 @@ func (v *vault) correctSize() {
 }
 
 // measure finds the true size of the ledger: what is removed is not counted otherwise, nor is what
-// a rebuilt database or an earlier version has stored.
+// a rebuilt database or one without that count has stored.
 func (v *vault) measure() error {
 	v.store.packing.Lock() // or what a pack gives back would count twice
 	defer v.store.packing.Unlock()

@@ -174,7 +174,7 @@ func (s *Store) count() error {
 }
 
 // openedBefore returns what the file says; 0 if that is not known, or if there is none, as
-// beside a database of a former version.
+// beside a database that was never opened with one.
 func (s *Store) openedBefore() uint64 {
 	n, err := openedBefore(s.cfg.Dir)
 	if err != nil {

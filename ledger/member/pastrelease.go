@@ -127,5 +127,5 @@ func (v *vault) checkSeated() error {
 	} else if c.ready {
 		return nil
 	}
-	return fmt.Errorf("vault %s: %w: this node accepts releases once it is a member and has caught up", v.id, why)
+	return fmt.Errorf("vault %s: %w: this node accepts deletions once it is a member and has caught up", v.id, why)
 }

@@ -163,7 +163,7 @@ func (b *rebuilder) charters(v *vault, x index) error {
 	b.store.keys.used(chain.Since(v.id)...)
 	later, err := v.dirs.hasCharterAfter(int64(chain.Len()))
 	if err == nil && later {
-		b.skip(fmt.Errorf("vault %s: %w: charter %d or a later one", v.id, ErrCorrupt, chain.Len()+1))
+		b.skip(fmt.Errorf("vault %s: %w: rule set %d or a later one", v.id, ErrCorrupt, chain.Len()+1))
 		err = b.store.keys.destroyOf(v.id)
 	}
 	if err != nil {

@@ -51,7 +51,7 @@ func (b *rebuilder) releases(v *vault) error {
 			failed = errors.Join(failed, damage)
 		}
 		if failed != nil {
-			b.skip(fmt.Errorf("release %s: %w", id.Hex(), failed))
+			b.skip(fmt.Errorf("deletion %s: %w", id.Hex(), failed))
 		}
 	}
 	return err
@@ -178,7 +178,7 @@ func (v *vault) readUndo(release ident.CID) (u ledger.UndoCertificate, err error
 	}
 	about, err := ledger.ReadUndoCertificate(p)
 	if err != nil || about.Release != release {
-		return u, fmt.Errorf("undo of release %s: %w", release, ErrCorrupt)
+		return u, fmt.Errorf("undo of deletion %s: %w", release, ErrCorrupt)
 	}
 	ch, err := v.charterOf(about.Charter)
 	if err != nil {

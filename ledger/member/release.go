@@ -56,7 +56,7 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	}
 	by := payer{use: forReleases}
 	if err := v.dirs.paidBy(by).write(v.dirs.releasePath(c.Released().CID()), certificate); err != nil {
-		return fmt.Errorf("keep release: %w", err)
+		return fmt.Errorf("keep deletion: %w", err)
 	}
 	return v.changeJudged(seen, judge, func(x index) error {
 		x.paidBy(by)
@@ -86,7 +86,7 @@ func (v *vault) healFile(path string, certificate []byte, damage error) error {
 	if err := v.dirs.paidBy(payer{use: forUpkeep}).write(path, certificate); err != nil {
 		return fmt.Errorf("repair certificate: %w", err)
 	}
-	v.store.cfg.Log.Warn("repaired the file of a release or undo", "vault", v.id, "reason", damage)
+	v.store.cfg.Log.Warn("repaired the file of a deletion or undo", "vault", v.id, "reason", damage)
 	return nil
 }
 
@@ -255,7 +255,7 @@ func (d dirs) readReleased(id ident.CID, undone bool) (ledger.Released, error) {
 		return ledger.Released{}, err
 	}
 	if r, err := ledger.ReadReleaseCertificate(cert); err != nil || r.CID() != id {
-		return ledger.Released{}, fmt.Errorf("release %s: %w", id, ErrCorrupt)
+		return ledger.Released{}, fmt.Errorf("deletion %s: %w", id, ErrCorrupt)
 	}
 	out := ledger.Released{V: 1, Cert: cert}
 	if !undone {
@@ -266,7 +266,7 @@ func (d dirs) readReleased(id ident.CID, undone bool) (ledger.Released, error) {
 		return ledger.Released{}, err
 	}
 	if u, err := ledger.ReadUndoCertificate(undo); err != nil || u.Release != id {
-		return ledger.Released{}, fmt.Errorf("undo of release %s: %w", id, ErrCorrupt)
+		return ledger.Released{}, fmt.Errorf("undo of deletion %s: %w", id, ErrCorrupt)
 	}
 	out.Undo = undo
 	return out, nil

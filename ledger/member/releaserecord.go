@@ -63,7 +63,7 @@ func (x index) releaseOf(id ident.CID) (releaseRecord, bool, error) {
 	}
 	var r releaseRecord
 	if err := wire.DecodeVersion(p, releaseVersion, &r); err != nil {
-		return releaseRecord{}, false, fmt.Errorf("read release %s: %w: %w", id, ErrCorrupt, err)
+		return releaseRecord{}, false, fmt.Errorf("read deletion %s: %w: %w", id, ErrCorrupt, err)
 	}
 	return r, true, nil
 }

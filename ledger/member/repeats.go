@@ -38,7 +38,7 @@ func (r repeats) add(asker ident.PublicKey, now time.Time) error {
 		c.since = now
 	}
 	if c.n >= MaxRepeats {
-		return fmt.Errorf("%w: %d overlapping releases in one day; try again tomorrow", ErrFull, c.n)
+		return fmt.Errorf("%w: %d overlapping deletions in one day; try again tomorrow", ErrFull, c.n)
 	}
 	c.n++
 	r[asker] = c

@@ -161,7 +161,7 @@ func (v *vault) restoreStart(x index, start ledger.LaneStart) (unfiled int, err 
 		t.eff, err = ledger.ReadEffect(v.inForce(), t.entry, body)
 	}
 	if err != nil { // the other members have it too
-		v.store.cfg.Log.Warn("cannot restore the entry after which the new charter starts", "vault", v.id, "entry", start.Entry, "error", err)
+		v.store.cfg.Log.Warn("cannot restore the entry after which the new rule set starts", "vault", v.id, "entry", start.Entry, "error", err)
 		return 0, nil
 	}
 	err = errors.Join(t.keepLink(x), x.putCertified(t.entry, t.eff), v.refuteBeyond(x, t.entry), v.refute(x, t.entry))

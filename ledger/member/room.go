@@ -38,7 +38,7 @@ const (
 func (u use) eighths() int64 { return [forUpkeep]int64{3, 2, 1, 1, 1}[u] }
 
 func (u use) String() string {
-	return [...]string{"entries and placements", "requests", "releases", "the owner's entries", "vetoes and undos", "upkeep"}[u]
+	return [...]string{"entries and placements", "requests", "deletions", "the owner's entries", "vetoes and undos", "upkeep"}[u]
 }
 
 // payer is whom bytes are charged to. The signer is zero for what no single key brings about.

@@ -127,7 +127,7 @@ func (v *vault) scrubRelease(id ident.CID) error {
 		_, err = v.verifyRelease(r.Cert)
 	}
 	if err != nil {
-		v.store.cfg.Log.Warn("cannot read a release file; it will be fetched from another member", "vault", v.id, "release", id, "reason", err)
+		v.store.cfg.Log.Warn("cannot read a deletion file; it will be fetched from another member", "vault", v.id, "release", id, "reason", err)
 	}
 	return err
 }

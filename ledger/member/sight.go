@@ -64,7 +64,7 @@ func (c *custodian) certifiedSince(now int64) (int64, error) {
 		return 0, fmt.Errorf("read certificate of entry %s: %w", c.entry, err)
 	}
 	c.since = c.rec.Seen
-	if c.since == 0 || !at.After(ledger.Time(now).Add(ledger.ClockSkew)) { // earlier versions noted no sight
+	if c.since == 0 || !at.After(ledger.Time(now).Add(ledger.ClockSkew)) { // a record may have no sight
 		c.since = max(ledger.Millis(at), c.since)
 	}
 	return c.since, nil

@@ -18,7 +18,7 @@ func (s *Store) Standing(vault ident.CID, nonce [16]byte, releases []ident.CID) 
 		return ident.Signed{}, err
 	}
 	if len(releases) > ledger.MaxStates {
-		return ident.Signed{}, fmt.Errorf("%w: %d releases", ledger.ErrTooLarge, len(releases))
+		return ident.Signed{}, fmt.Errorf("%w: %d deletions", ledger.ErrTooLarge, len(releases))
 	}
 	a := ledger.Standing{
 		Vault: v.id, Charter: v.inForce().CID(), Nonce: nonce, Operator: s.cfg.Operator, Clock: ledger.Millis(s.cfg.Now()),
@@ -27,7 +27,7 @@ func (s *Store) Standing(vault ident.CID, nonce [16]byte, releases []ident.CID) 
 	doubt := s.cfg.Doubt() != nil
 	if !doubt {
 		if err := v.closeAsked(a.Charter, releases, a.Clock); err != nil {
-			return ident.Signed{}, fmt.Errorf("close releases: %w", err)
+			return ident.Signed{}, fmt.Errorf("close deletions: %w", err)
 		}
 	}
 	err = v.read(func(x index) error {
@@ -48,7 +48,7 @@ func (s *Store) Standing(vault ident.CID, nonce [16]byte, releases []ident.CID) 
 		err = s.present()
 	}
 	if err != nil {
-		return ident.Signed{}, fmt.Errorf("read releases: %w", err)
+		return ident.Signed{}, fmt.Errorf("read deletions: %w", err)
 	}
 	return ledger.SignStanding(v.voteKey(), a)
 }

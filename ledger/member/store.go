@@ -151,7 +151,7 @@ func (s *Store) unreadable(err error) error {
 	return err
 }
 
-// resume completes in the loaded vaults what an earlier version or an unclean stop has left undone.
+// resume completes in the loaded vaults what their records lack, or an unclean stop has left undone.
 func (s *Store) resume(clean bool) error {
 	s.markKeys()
 	err := errors.Join(s.allowLanes(), s.letGoOld())
@@ -174,7 +174,7 @@ func (s *Store) resume(clean bool) error {
 	return nil
 }
 
-// complete adds to each vault what an earlier version has not stored.
+// complete adds to each vault what its database lacks.
 func complete(tx *bolt.Tx) error {
 	var vaults [][]byte
 	err := tx.ForEach(func(name []byte, _ *bolt.Bucket) error {

@@ -52,7 +52,7 @@ func (x index) touchRelease(release ident.CID) error {
 	}
 	r, err := ledger.ParseRelease(x.get(listsBucket, release.Bytes()))
 	if err != nil {
-		return fmt.Errorf("read segments of release %s: %w: %w", release, ErrCorrupt, err)
+		return fmt.Errorf("read segments of deletion %s: %w: %w", release, ErrCorrupt, err)
 	}
 	x.touchSegments(r.Segments...)
 	return nil

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrVoidUndo is the ledger.ErrTooLate of an undo certificate that can never count.
-var ErrVoidUndo = fmt.Errorf("%w: it is of a later charter than the undo", ledger.ErrTooLate)
+var ErrVoidUndo = fmt.Errorf("%w: it is of a later rule set than the undo", ledger.ErrTooLate)
 
 // plainUndo is more than an undo takes that has no unknown keys.
 const plainUndo = 512
@@ -66,7 +66,7 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 		return ident.Signed{}, err
 	}
 	if incomplete != nil {
-		return ident.Signed{}, fmt.Errorf("release %s: the deleted snapshots are no longer complete: %w", u.Release, incomplete)
+		return ident.Signed{}, fmt.Errorf("deletion %s: the deleted snapshots are no longer complete: %w", u.Release, incomplete)
 	}
 	if rec.UndoUnder.IsZero() {
 		return ident.Signed{}, fmt.Errorf("%w; this member keeps the undo until its clock is trusted", doubt)
@@ -108,11 +108,11 @@ func (v *vault) undo(x index, u ledger.Undo, now time.Time, doubt error, whole f
 func undoRefusal(answer verdict, release ident.CID, doubt error) error {
 	switch answer {
 	case notCertified:
-		return fmt.Errorf("%w: no certificate of release %s", ledger.ErrUnknownRequest, release)
+		return fmt.Errorf("%w: no certificate of deletion %s", ledger.ErrUnknownRequest, release)
 	case clockInDoubt:
 		return doubt
 	case tooLate:
-		return fmt.Errorf("%w: release %s", ledger.ErrTooLate, release)
+		return fmt.Errorf("%w: deletion %s", ledger.ErrTooLate, release)
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 			return undoRefusal(notCertified, u.Release, nil)
 		// SPEC: An undo certificate of a charter before the release's is void.
 		case !v.chain().Undoes(u.Charter, rec.Charter):
-			return fmt.Errorf("%w: release %s", ErrVoidUndo, u.Release)
+			return fmt.Errorf("%w: deletion %s", ErrVoidUndo, u.Release)
 		case u.Charter != v.inForce().CID():
 			doubt := s.checkClock()
 			if answer := rec.judgePastUndo(ledger.Millis(s.cfg.Now()), doubt != nil); answer != permitted && !elsewhere {

@@ -68,7 +68,7 @@ func (x index) dropUndoing(release ident.CID) error {
 func (x index) checkNoUndoing(c ledger.Case) error {
 	for _, id := range c.Releases {
 		if x.get(undoingBucket, id.Bytes()) != nil {
-			return fmt.Errorf("%w: its release %s is being undone", ledger.ErrSettled, id)
+			return fmt.Errorf("%w: its deletion %s is being undone", ledger.ErrSettled, id)
 		}
 	}
 	return nil
@@ -89,7 +89,7 @@ func (s *Store) SettleUndoing(vault, release ident.CID, nonce [16]byte, answers 
 		return st.States[0].State == ledger.ReleaseCertified && st.Clock >= st.States[0].Until
 	})
 	if need := ledger.Proven(len(ch.Members)); past < need {
-		return fmt.Errorf("settle undo of release %s: %w: the undo period is over for %d of %d members", release, ledger.ErrNoQuorum, past, need)
+		return fmt.Errorf("settle undo of deletion %s: %w: the undo period is over for %d of %d members", release, ledger.ErrNoQuorum, past, need)
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
@@ -116,7 +116,7 @@ func (s *Store) ResumeCustody(vault, release ident.CID, nonce [16]byte, answers 
 	ch := v.inForce()
 	undone := saying(ch, release, nonce, answers, func(st ledger.Standing) bool { return st.States[0].State == ledger.ReleaseUndone })
 	if undone < ch.Quorum() {
-		return fmt.Errorf("resume custody of release %s: %w: %d of %d members report it undone", release, ledger.ErrNoQuorum, undone, ch.Quorum())
+		return fmt.Errorf("resume custody of deletion %s: %w: %d of %d members report it undone", release, ledger.ErrNoQuorum, undone, ch.Quorum())
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
@@ -138,7 +138,7 @@ func (x index) putKept(release ident.CID, rec releaseRecord, before releaseState
 	return errors.Join(x.putRelease(release, rec), x.recount(), x.touchRelease(release))
 }
 
-// completeUndoing enters the words that a former version has given and not kept apart: what
+// completeUndoing enters the words that were given and not kept apart: what
 // they may bring back is not free.
 func completeUndoing(b *bolt.Bucket) error {
 	x := index{b: b}

@@ -31,7 +31,7 @@ func (s *Store) KeepUndone(vault ident.CID, release, undo []byte) error {
 	}
 	r, now := c.Released(), s.cfg.Now()
 	if u.Release != r.CID() || !v.chain().Undoes(u.Charter, r.Charter) {
-		return fmt.Errorf("%w: undo of release %s under %s", ledger.ErrMismatch, u.Release, u.Charter)
+		return fmt.Errorf("%w: undo of deletion %s under %s", ledger.ErrMismatch, u.Release, u.Charter)
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
@@ -58,7 +58,7 @@ func (s *Store) KeepUndone(vault ident.CID, release, undo []byte) error {
 		return fmt.Errorf("keep undo: %w", err)
 	}
 	if err := v.dirs.paidBy(by).write(v.dirs.releasePath(r.CID()), unpadded(release, ledger.PlainReleaseCertificate)); err != nil {
-		return fmt.Errorf("keep release: %w", err)
+		return fmt.Errorf("keep deletion: %w", err)
 	}
 	return v.write(func(x index) error {
 		x.paidBy(by)

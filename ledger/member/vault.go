@@ -85,7 +85,7 @@ func (s *Store) loadVault(id ident.CID, x index) (*vault, error) {
 		return nil, err
 	}
 	if v.id != id {
-		return nil, fmt.Errorf("charter of vault %s: %w", v.id, ErrCorrupt)
+		return nil, fmt.Errorf("rule set of vault %s: %w", v.id, ErrCorrupt)
 	}
 	chain, err := x.chain(v.chain())
 	if err != nil {

@@ -21,7 +21,7 @@ func (b *Board) contactIn(at place, c Contact) {
 	case v.Reach != nil:
 	case v.Issued+v.Timeouts+v.Round == 0: // this is the vault's first question
 		v.Reach = &reach{Since: ledger.Millis(b.rules.Now())}
-	default: // a board of an earlier version has it for all vaults together
+	default: // this board has it for all vaults together
 		v.Reach = &reach{Asked: r.Asked, Last: r.Last, Since: r.Since, Down: r.Down, Excused: r.Excused, Up: slices.Clone(r.Up)}
 	}
 	v.Reach.Away, v.Reach.Absent = r.Away, r.Absent

@@ -184,7 +184,7 @@ func (b *Book) keepCharter(vault ident.CID, charter ident.Signed, from string, n
 	}
 	p, err := wire.Encode(charter)
 	if err != nil {
-		return fmt.Errorf("keep charter: %w", err)
+		return fmt.Errorf("keep rule set: %w", err)
 	}
 	err = b.db.Update(func(tx *bbolt.Tx) error {
 		charters := tx.Bucket(bucketCharters)
@@ -201,7 +201,7 @@ func (b *Book) keepCharter(vault ident.CID, charter ident.Signed, from string, n
 		return errors.Join(note(tx, vault, from), b.putWithinRoom(tx, bucketCharters, vault, vault.Bytes(), p))
 	})
 	if err != nil {
-		return fmt.Errorf("keep charter: %w", err)
+		return fmt.Errorf("keep rule set: %w", err)
 	}
 	return nil
 }
@@ -272,7 +272,7 @@ func (b *Book) Charter(vault ident.CID) (charter ident.Signed, known bool, err e
 		return wire.Decode(bytes.Clone(v), &charter)
 	})
 	if err != nil {
-		return ident.Signed{}, false, fmt.Errorf("read charter of vault %v: %w", vault, err)
+		return ident.Signed{}, false, fmt.Errorf("read rule set of vault %v: %w", vault, err)
 	}
 	return charter, known, nil
 }

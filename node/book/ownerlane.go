@@ -22,7 +22,7 @@ type OwnerLane struct {
 	Entry   ident.CID         `cbor:"entry,omitzero"`
 	Revoked []ident.PublicKey `cbor:"revoked"`
 	Grants  []DeviceGrant     `cbor:"grants,omitempty"`
-	Whole   bool              `cbor:"whole,omitempty"` // grants were read too: false for what an earlier version has kept
+	Whole   bool              `cbor:"whole,omitempty"` // grants were read too: false for a record without them
 	Head    *LaneHead         `cbor:"head,omitempty"`  // nil if the highest entry cannot be taken back
 }
 
@@ -94,7 +94,7 @@ func (o OwnerLane) Apply(eff ledger.Effect) (OwnerLane, error) {
 	return o, nil
 }
 
-// WithoutRevoked leaves out the grants of revoked devices, which earlier versions have kept.
+// WithoutRevoked leaves out the grants of revoked devices, which a stored record may have.
 func (o OwnerLane) WithoutRevoked() OwnerLane {
 	o.Grants = o.grantsBut(o.Revoked...)
 	return o

@@ -69,7 +69,7 @@ func (b *Book) DropReleases(vault ident.CID, releases ...ident.CID) error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
 		for _, id := range releases {
 			if err := tx.Bucket(bucketReleases).Delete(pairKey(vault, id.Bytes())); err != nil {
-				return fmt.Errorf("forget release %v: %w", id, err)
+				return fmt.Errorf("forget deletion %v: %w", id, err)
 			}
 		}
 		return nil
@@ -97,7 +97,7 @@ func (b *Book) updateRelease(vault, release ident.CID, f func(k Release, known b
 		return b.putWithinRoom(tx, bucketReleases, vault, key, p)
 	})
 	if err != nil {
-		return fmt.Errorf("write release %v: %w", release, err)
+		return fmt.Errorf("write deletion %v: %w", release, err)
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func (b *Book) Release(vault, release ident.CID) (k Release, known bool, err err
 		return wire.Decode(bytes.Clone(v), &k)
 	})
 	if err != nil {
-		return Release{}, false, fmt.Errorf("read release %v: %w", release, err)
+		return Release{}, false, fmt.Errorf("read deletion %v: %w", release, err)
 	}
 	return k, known, nil
 }
@@ -139,7 +139,7 @@ func (b *Book) Releases(vault ident.CID, undone bool) (list []ident.CID, err err
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read releases of vault %v: %w", vault, err)
+		return nil, fmt.Errorf("read deletions of vault %v: %w", vault, err)
 	}
 	return list, nil
 }

@@ -298,6 +298,6 @@ func (t *vaultPull) dropKeys(ctx context.Context, charter ledger.Charter) {
 	})
 	t.before.keysDropped = t.before.keysDropped || err == nil
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrNoQuorum) {
-		t.Log.Warn("vote keys of earlier charters not destroyed", "vault", t.vault.String(), "error", err)
+		t.Log.Warn("vote keys of earlier rule sets not destroyed", "vault", t.vault.String(), "error", err)
 	}
 }

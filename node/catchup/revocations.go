@@ -128,7 +128,7 @@ func (r *Revocations) hasRead(ctx context.Context, vault ident.CID, s ledger.Sum
 }
 
 // from reads on with one member, beginning with the known head: it may have been replaced.
-// If an earlier version has kept that head, it reads all over again. Only what is newer than
+// If that head was kept without its grants, it reads all over again. Only what is newer than
 // what is known takes its place.
 func (r *Revocations) from(ctx context.Context, chain ledger.Chain, m ledger.Member, limit time.Duration) error {
 	known, err := r.known(ctx, chain.ID())

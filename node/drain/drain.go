@@ -178,7 +178,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 		return err
 	}
 	// A drain stays done until members count shards here again, as after an undo. Their silence
-	// changes nothing: older versions do not answer an operator that was removed since.
+	// changes nothing: a member may not answer an operator that was removed since.
 	if before != nil && before.Done && before.Since.Equal(since) && s.Shards == 0 && !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.Logs > 0 }) {
 		done := *before
 		done.handsOver, done.Without, done.CutsOff = s.handsOver, s.Without, d.stranded(ctx, before)

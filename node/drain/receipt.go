@@ -170,7 +170,7 @@ func (v VaultProof) verify(node ledger.NodeCertificate) (at time.Time, err error
 		return at, err
 	}
 	if chain.ID().String() != v.Vault || chain.Current().Network != node.Network {
-		return at, fmt.Errorf("%w: the charter is for vault %s in network %s", ledger.ErrMismatch, chain.ID(), chain.Current().Network)
+		return at, fmt.Errorf("%w: the rule set is for vault %s in network %s", ledger.ErrMismatch, chain.ID(), chain.Current().Network)
 	}
 	for _, l := range v.Links {
 		if chain, err = members.AppendLink(chain, l); err != nil {

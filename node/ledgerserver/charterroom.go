@@ -67,7 +67,7 @@ func (l *Server) roomForCharter(p *volume.Stores, from string, size int) error {
 	if own <= most/leastPart || own <= 2*most-size-sizeOfChains(p, unlisted) {
 		return nil
 	}
-	return fullError{fmt.Errorf("the vaults of this network have %d MiB of charters here; the operator can list yours: holdfast node allow", own>>20)}
+	return fullError{fmt.Errorf("the vaults of this network have %d MiB of rule sets here; the operator can list yours: holdfast node allow", own>>20)}
 }
 
 func sizeOfChains(p *volume.Stores, vaults []ident.CID) (size int) {

@@ -87,7 +87,7 @@ func (c *Charters) NewestIn(ctx context.Context, vault ident.CID, round *Round) 
 		err = c.noteRival(ctx, chain, rival)
 	}
 	if refused != nil {
-		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", refused)
+		c.Log.Warn("rule set from a member not saved", "vault", vault.String(), "error", refused)
 	}
 	if err != nil {
 		return chain, fmt.Errorf("%w: %w", ErrOldCharter, err)
@@ -116,9 +116,9 @@ func (c *Charters) tellers(ctx context.Context, known ledger.Charter, shown []bo
 func (c *Charters) checkProved(ctx context.Context, chain ledger.Chain) error {
 	return c.Volume.Use(ctx, func(p *volume.Stores) error {
 		if n := p.Book.ProvedCharters(chain.ID()); n == forked {
-			return fmt.Errorf("%w: it has two chains of charters", ErrOldCharter)
+			return fmt.Errorf("%w: it has two chains of rule sets", ErrOldCharter)
 		} else if n > chain.Len() {
-			return fmt.Errorf("%w: no member sends charter %d again", ErrOldCharter, n)
+			return fmt.Errorf("%w: no member sends rule set %d again", ErrOldCharter, n)
 		}
 		return nil
 	})
@@ -130,7 +130,7 @@ func (c *Charters) checkProved(ctx context.Context, chain ledger.Chain) error {
 func (c *Charters) noteMissed(ctx context.Context, chain ledger.Chain) error {
 	next := chain.Len() + 1
 	err := c.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), next) })
-	return errors.Join(fmt.Errorf("charter %d is proved and has not arrived", next), err)
+	return errors.Join(fmt.Errorf("rule set %d is proved and has not arrived", next), err)
 }
 
 // findRival asks the members of the newest charter, and of those that were shown in its place.
@@ -151,17 +151,17 @@ const forked = ledger.MaxCharters + 2
 // SPEC: If it finds a rival of such a charter, it never again removes a shard of the vault.
 func (c *Charters) noteRival(ctx context.Context, chain ledger.Chain, rival ledgerrpc.Rival) error {
 	ch := chain.Current()
-	proved, why := chain.Len()+1, fmt.Errorf("charter %d has a rival", ch.Number)
+	proved, why := chain.Len()+1, fmt.Errorf("rule set %d has a rival", ch.Number)
 	if rival == ledgerrpc.Forked {
-		proved, why = forked, errors.New("it has two chains of charters")
+		proved, why = forked, errors.New("it has two chains of rule sets")
 	}
-	c.Log.Warn("former members have certified two successors of one charter; no shard of this vault is removed", "vault", chain.ID().String(), "number", ch.Number)
+	c.Log.Warn("former members have certified two successors of one rule set; no shard of this vault is removed", "vault", chain.ID().String(), "number", ch.Number)
 	err := c.Volume.Use(context.WithoutCancel(ctx), func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), proved) })
 	return errors.Join(why, err)
 }
 
 // ErrOldCharter says that a newer charter is in force than the one at hand, whose members have no say.
-var ErrOldCharter = errors.New("the vault's newest charter is not saved here")
+var ErrOldCharter = errors.New("the vault's newest rule set is not saved here")
 
 func sizeOf(chain ledger.Chain) (size int) {
 	for _, l := range chain.Successions() {
@@ -206,7 +206,7 @@ func (c *Charters) Remembered(ctx context.Context, vault ident.CID) (chain ledge
 	err = c.Volume.Use(ctx, func(p *volume.Stores) error {
 		var broken error
 		if chain, broken, err = StoredChain(p, vault); broken != nil {
-			c.Log.Warn("a saved charter does not verify", "vault", vault.String(), "error", broken)
+			c.Log.Warn("a saved rule set does not verify", "vault", vault.String(), "error", broken)
 		}
 		return err
 	})
@@ -218,7 +218,7 @@ func (c *Charters) Remembered(ctx context.Context, vault ident.CID) (chain ledge
 func StoredChain(p *volume.Stores, vault ident.CID) (chain ledger.Chain, broken, err error) {
 	first, err := p.KnownCharter(vault)
 	if err != nil {
-		return chain, nil, fmt.Errorf("vault %v has no charter here: %w", vault, err)
+		return chain, nil, fmt.Errorf("vault %v has no rule set here: %w", vault, err)
 	}
 	if chain, err = ledger.NewChain(first); err != nil {
 		return chain, nil, err
@@ -239,7 +239,7 @@ func (c *Charters) extend(chain ledger.Chain, links [][]byte) ledger.Chain {
 	for _, l := range links {
 		next, err := AppendLink(chain, l)
 		if err != nil {
-			c.Log.Warn("charter from a member rejected", "vault", chain.ID().String(), "error", err)
+			c.Log.Warn("rule set from a member rejected", "vault", chain.ID().String(), "error", err)
 			return chain
 		}
 		chain = next

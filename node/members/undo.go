@@ -18,7 +18,7 @@ func VerifyUndo(chain ledger.Chain, release ledger.Release, cert []byte) error {
 	}
 	u, err = ledger.VerifyUndoCertificate(cert, charter)
 	if err == nil && (u.Release != release.CID() || !chain.Undoes(u.Charter, release.Charter)) {
-		err = fmt.Errorf("%w: undo of release %v under %v", ledger.ErrMismatch, u.Release, u.Charter)
+		err = fmt.Errorf("%w: undo of deletion %v under %v", ledger.ErrMismatch, u.Release, u.Charter)
 	}
 	return err
 }

@@ -61,7 +61,7 @@ func New(r prometheus.Registerer, version string) *Meters {
 		Votes:    counter("holdfast_votes_total", "Votes signed."),
 		Acks:     counter("holdfast_acks_total", "Certificates stored and acknowledged."),
 		Expired:  counter("holdfast_shards_let_go_total", "Provisional shards removed because no entry ever named them."),
-		Released: counter("holdfast_released_bytes_total", "Bytes erased because a release of their vault was certified."),
+		Released: counter("holdfast_released_bytes_total", "Bytes erased because a deletion in their vault was certified."),
 		corrupt:  counter("holdfast_shards_corrupt_total", "Shards found corrupt and put into quarantine."),
 		lost:     counter("holdfast_shards_lost_total", "Shards that disappeared without the node removing them."),
 	}

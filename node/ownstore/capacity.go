@@ -51,7 +51,7 @@ func noteGiven(dir, volume string, capacity int64) error {
 	return atomicfile.WriteFile(givenFile(dir, volume), strconv.AppendInt(nil, capacity, 10), 0o600)
 }
 
-// isGiven reports whether a volume's capacity is the store's choice. Release 1.0.0 noted none, and took the free bytes.
+// isGiven reports whether a volume's capacity is the store's choice. A volume without a note of it has taken the free bytes.
 func isGiven(dir string, v nodeconfig.VolumeConfig) bool {
 	text, err := typed.ReadFile(givenFile(dir, v.Name), 64)
 	if errors.Is(err, fs.ErrNotExist) {

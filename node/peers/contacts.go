@@ -15,7 +15,7 @@ const (
 	contactsMost  = 64
 )
 
-// Contacts is where earlier releases remembered other nodes, one address a line. A node reads
+// Contacts is a file that may list other nodes, one address a line. A node reads
 // that file until its address book has others.
 type Contacts struct {
 	All []string

@@ -277,7 +277,7 @@ func (r *looking) followSome(ctx context.Context, ids []ident.CID) error {
 func (r *looking) followOne(ctx context.Context, id ident.CID, c confirmation) error {
 	chain := r.chain
 	if !c.mayTrash() {
-		return fmt.Errorf("release %v: %d of %d members confirm it, %d have undone it, %d have another charter in force",
+		return fmt.Errorf("deletion %v: %d of %d members confirm it, %d have undone it, %d have another rule set in force",
 			id, c.certified, c.members, c.undone, c.elsewhere)
 	}
 	return r.Volume.Use(ctx, func(p *volume.Stores) error {

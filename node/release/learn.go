@@ -106,7 +106,7 @@ func (r *Follower) takeReleases(p *volume.Stores, chain ledger.Chain, operator i
 			err = r.takeRelease(p, chain, shown)
 		}
 		if err != nil {
-			failed = fmt.Errorf("release: %w", err)
+			failed = fmt.Errorf("deletion: %w", err)
 			break
 		}
 		next = shown.Seq + 1
@@ -117,7 +117,7 @@ func (r *Follower) takeReleases(p *volume.Stores, chain ledger.Chain, operator i
 	return failed
 }
 
-var errManyReleases = errors.New("too many releases are already being tracked")
+var errManyReleases = errors.New("too many deletions are already being tracked")
 
 func (r *Follower) takeRelease(p *volume.Stores, chain ledger.Chain, shown ledger.Released) error {
 	release, err := ledger.ReadReleaseCertificate(shown.Cert)
@@ -125,7 +125,7 @@ func (r *Follower) takeRelease(p *volume.Stores, chain ledger.Chain, shown ledge
 		return err
 	}
 	if release.Vault != chain.ID() {
-		return fmt.Errorf("%w: release of vault %v", ledger.ErrMismatch, release.Vault)
+		return fmt.Errorf("%w: deletion of vault %v", ledger.ErrMismatch, release.Vault)
 	}
 	k, known, err := p.Book.Release(chain.ID(), release.CID())
 	if err != nil || known && k.Undone {

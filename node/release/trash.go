@@ -53,7 +53,7 @@ func (m mover) discard(ctx context.Context, release ledger.Release) error {
 		}
 	}
 	if moved > 0 {
-		m.log.Info("released shards are in the trash", "vault", release.Vault.String(), "release", release.CID().String(), "shards", moved)
+		m.log.Info("deleted shards are in the trash", "vault", release.Vault.String(), "release", release.CID().String(), "shards", moved)
 	}
 	return errors.Join(err, m.book.FlushIfFull())
 }
@@ -79,7 +79,7 @@ func (m mover) recall(ctx context.Context, vault ident.CID, releases []ident.CID
 		}
 	}
 	if back > 0 {
-		m.log.Info("restored shards from the trash: their release was undone, or the members do not know it", "vault", vault.String(), "shards", back)
+		m.log.Info("restored shards from the trash: their deletion was undone, or the members do not know it", "vault", vault.String(), "shards", back)
 	}
 	return trouble
 }
@@ -173,7 +173,7 @@ func (m mover) eraseSome(ctx context.Context, list []store.Discarded) (int, erro
 		}
 		if gone {
 			m.meters.Released.Add(float64(d.Bytes))
-			m.log.Info("erased a released shard", "shard", d.Key.String(), "vault", d.Vault.String(), "release", d.Release.String())
+			m.log.Info("erased a deleted shard", "shard", d.Key.String(), "vault", d.Vault.String(), "release", d.Release.String())
 		}
 	}
 	return len(list), cmp.Or(trouble, m.book.FlushIfFull())

@@ -130,9 +130,9 @@ func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c
 	first, err := ledger.VerifyFirstCharter(signed)
 	switch {
 	case err != nil:
-		return first, false, fmt.Errorf("%w: the charter does not verify", shardrpc.ErrForbidden)
+		return first, false, fmt.Errorf("%w: the rule set does not verify", shardrpc.ErrForbidden)
 	case first.ID() != vault:
-		return first, false, fmt.Errorf("%w: the charter is another vault's", shardrpc.ErrForbidden)
+		return first, false, fmt.Errorf("%w: the rule set is another vault's", shardrpc.ErrForbidden)
 	case first.Network != s.Keys.Cert.Network:
 		return first, false, fmt.Errorf("%w: the vault belongs to network %s", shardrpc.ErrForbidden, first.Network)
 	}
@@ -152,7 +152,7 @@ func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c
 	}
 	ever := slices.ContainsFunc(charters, func(ch ledger.Charter) bool { return ch.Admits(s.Keys.Cert.Operator) })
 	if !ever {
-		return first, false, fmt.Errorf("%w: the charter does not admit this operator", shardrpc.ErrForbidden)
+		return first, false, fmt.Errorf("%w: the rule set does not admit this operator", shardrpc.ErrForbidden)
 	}
 	newest = charters[len(charters)-1]
 	return newest, newest.Admits(s.Keys.Cert.Operator), nil
@@ -164,7 +164,7 @@ func following(first ledger.Charter, successors []ident.Signed) ([]ledger.Charte
 	for i, signed := range successors {
 		next, err := ledger.VerifyNextCharter(signed, charters[i])
 		if err != nil {
-			return nil, fmt.Errorf("%w: charter %d does not verify", shardrpc.ErrForbidden, i+2)
+			return nil, fmt.Errorf("%w: rule set %d does not verify", shardrpc.ErrForbidden, i+2)
 		}
 		charters = append(charters, next)
 	}
@@ -231,7 +231,7 @@ func (s *session) writer(nonce shardrpc.Nonce) error {
 	}
 	switch {
 	case !s.admitted:
-		return fmt.Errorf("%w: the charter does not admit this operator any more", shardrpc.ErrForbidden)
+		return fmt.Errorf("%w: the rule set does not admit this operator any more", shardrpc.ErrForbidden)
 	case s.steward() && nonce != shardrpc.Nonce{}:
 		return fmt.Errorf("%w: members cannot make commits", shardrpc.ErrForbidden)
 	case !s.steward() && !s.grant().Rights.CanAppend():

@@ -142,7 +142,7 @@ func (s *session) source(ctx context.Context, chain ledger.Chain, node ident.Pub
 	}
 	if _, member := chain.Current().MemberByNode(node); !member {
 		if operator := s.Operator(ctx, node); operator.IsZero() || !chain.Current().Admits(operator) {
-			return nil, fmt.Errorf("the charter does not admit source %s", node.Short())
+			return nil, fmt.Errorf("the rule set does not admit source %s", node.Short())
 		}
 	}
 	if !s.Building.Offers(ctx, node) {

@@ -47,7 +47,7 @@ func (s *session) beginNode(p *volume.Stores) (ledger.Charter, error) {
 	}
 	_, named := s.charter.MemberByNode(s.peer)
 	if _, member := charter.MemberByNode(s.peer); named && !member {
-		return charter, fmt.Errorf("%w: charter %d is not yet proved to be in force", shardrpc.ErrBusy, s.charter.Number)
+		return charter, fmt.Errorf("%w: rule set %d is not yet proved to be in force", shardrpc.ErrBusy, s.charter.Number)
 	}
 	return charter, nil
 }

@@ -36,7 +36,7 @@ func (r asReader) Audit(ctx context.Context, challenges []shardrpc.Challenge) ([
 }
 
 // admits reports whether a holder that breaks off says in an audit that its copy is bad, or
-// not there, as one of an earlier version does. That it proves it there counts for nothing.
+// not there, as one does that cannot say so in a read. That it proves it there counts for nothing.
 func (r asReader) admits(ctx context.Context, c shardrpc.Challenge, word *shardrpc.Outcome) bool {
 	said, err := r.Holder.Audit(ctx, []shardrpc.Challenge{c})
 	if err != nil || len(said) != 1 || said[0] != shardrpc.Damaged && said[0] != shardrpc.Missing {

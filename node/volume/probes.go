@@ -134,7 +134,7 @@ func (v *Probes) giveUpReserve(dir string) bool {
 		v.log.Warn("cannot free the reserved space of a full disk", "folder", dir, "error", failed)
 	}
 	if freed {
-		v.log.Warn("the disk is full: freed its reserved space so that released shards can be deleted", "folder", dir)
+		v.log.Warn("the disk is full: freed its reserved space so that deleted shards can be erased", "folder", dir)
 	}
 	return freed
 }

@@ -103,7 +103,7 @@ func ownerOf(ctx context.Context, s remote.Store, vault ident.CID) (none ident.P
 		for _, v := range all {
 			file, err := remote.Read(ctx, s, v, verify.Limit(layout.Charter))
 			if remote.IsGeneral(err) {
-				return none, fmt.Errorf("read the first charter: %w", err)
+				return none, fmt.Errorf("read the first rule set: %w", err)
 			}
 			var signed ident.Signed
 			if wire.Decode(file, &signed) != nil {

@@ -51,7 +51,7 @@ func (h Holding) isFirstUpload(store *keptstore.Store, now time.Time) bool {
 	first := layout.Object{Kind: layout.Charter, Number: 1}.Name(vault)
 	i := slices.IndexFunc(charters, func(v remote.Version) bool { return v.Name == first })
 	hasNoBackup := i >= 0 && charters[i].Uploaded.After(h.Arrived)
-	if hasNoBackup || h.Arrived.IsZero() { // an earlier release sends no note
+	if hasNoBackup || h.Arrived.IsZero() { // an owner may send no note
 		return true
 	}
 	note, _ := firstupload.Read(context.Background(), view{store, func(remote.Version) bool { return true }}, vault, time.Time{})

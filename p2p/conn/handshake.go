@@ -57,7 +57,7 @@ func NewHandshake(key crypto.PrivKey, muxers []tptu.StreamMuxer) (*Handshake, er
 	return h, nil
 }
 
-// timeless is a certificate that peers of earlier versions accept whatever their clocks and
+// timeless is a certificate that even peers which check its dates accept whatever their clocks and
 // this one say.
 func timeless() (*x509.Certificate, error) {
 	limit := big.NewInt(1 << 62)

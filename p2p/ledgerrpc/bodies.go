@@ -28,7 +28,7 @@ type bodiesRequest struct {
 }
 
 // Bodies returns the bodies of the first few of up to MaxBodies CIDs, checked against those. Body fetches the others,
-// or says why they cannot be had. A member of an earlier version refuses with ErrBadRequest.
+// or says why they cannot be had. A member that lacks the verb refuses with ErrBadRequest.
 func (m *Member) Bodies(ctx context.Context, vault ident.CID, names []ident.CID) (bodies [][]byte, err error) {
 	r := bodiesRequest{Op: manyBodies, Vault: vault, Names: names, Grant: m.grant}
 	b := bodiesAnswer

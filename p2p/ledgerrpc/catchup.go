@@ -9,8 +9,8 @@ import (
 	"holdfast/p2p/rpc"
 )
 
-// Changes tells other nodes what is new at a member, so that they need not ask for all of it. A member of an
-// earlier release refuses both verbs with ErrBadRequest.
+// Changes tells other nodes what is new at a member, so that they need not ask for all of it. A member that
+// lacks both verbs refuses them with ErrBadRequest.
 type Changes interface {
 	// SharedWith describes the vaults that a peer shares with the member.
 	SharedWith(ctx context.Context, peer ident.PublicKey) (ledger.Summaries, error)

@@ -77,7 +77,7 @@ func (m *Member) KeepDrill(ctx context.Context, vault ident.CID, report ident.Si
 	return m.ask(ctx, Drill, m.vaultRequest(Drill, vault, parts), parts, rpc.Bounds{}, nothing)
 }
 
-// Drills implements DrillBook. A member of an earlier release refuses the verb, and has no reports.
+// Drills implements DrillBook. A member that lacks the verb refuses it, and has no reports.
 func (m *Member) Drills(ctx context.Context, vault ident.CID) ([]ident.Signed, error) {
 	list, err := m.askList(ctx, Drills, m.vaultRequest(Drills, vault, nil), nil, drillsAnswer)
 	if errors.Is(err, ErrBadRequest) {

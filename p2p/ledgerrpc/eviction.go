@@ -58,7 +58,7 @@ func (s *server) eviction(ctx context.Context, x *rpc.Exchange, request []byte) 
 	return x.Answer(evictionAnswer{Notice: a.Own, Heard: a.Heard[:min(len(a.Heard), eviction.MaxHeard)]})
 }
 
-// Eviction implements Evictions. A node of an earlier release refuses the verb, and evicts nothing.
+// Eviction implements Evictions. A node that lacks the verb refuses it, and evicts nothing.
 func (m *Member) Eviction(ctx context.Context, vault ident.CID) (eviction.Answer, error) {
 	var a evictionAnswer
 	err := m.pool.Do(ctx, func(c *rpc.Call) error {
@@ -77,7 +77,7 @@ func (m *Member) Eviction(ctx context.Context, vault ident.CID) (eviction.Answer
 	return eviction.Answer{Own: a.Notice, Heard: a.Heard[:min(len(a.Heard), eviction.MaxHeard)]}, nil
 }
 
-// Evicting implements Evictions. A member of an earlier release answers with ErrBadRequest.
+// Evicting implements Evictions. A member that lacks the verb answers with ErrBadRequest.
 func (m *Member) Evicting(ctx context.Context, vault ident.CID, n eviction.Notice) error {
 	return m.ask(ctx, opEvicting, evictionRequest{Op: opEvicting, Vault: vault, Notice: n}, nil, rpc.Bounds{}, nothing)
 }

@@ -10,8 +10,8 @@ import (
 	"holdfast/p2p/rpc"
 )
 
-// Archive spares a reader the deletions that are finished. A Docket may implement it; members of an
-// earlier version do not.
+// Archive spares a reader the deletions that are finished. A Docket may implement it; a member need
+// not offer it.
 type Archive interface {
 	// CasesSince is Cases for a reader that has the member's releases up to a number. A member may leave
 	// out the cases that these say all about.
@@ -68,7 +68,7 @@ func (m *Member) FinishedSummary(ctx context.Context, vault ident.CID, before ti
 		for _, p := range parts {
 			r, err := ledger.ParseReleased(p)
 			if err != nil || r.Seq <= last {
-				return fmt.Errorf("%w: releases are malformed or do not ascend", rpc.ErrProtocol)
+				return fmt.Errorf("%w: deletions are malformed or do not ascend", rpc.ErrProtocol)
 			}
 			sum.Others, last = append(sum.Others, r), r.Seq
 		}
@@ -88,7 +88,7 @@ func (m *Member) Finished(ctx context.Context, vault ident.CID, before time.Time
 			return nil
 		}
 		if page, err = ledger.ParseFinishedList(parts[0]); err != nil || a.Next <= from {
-			return fmt.Errorf("%w: finished releases are malformed or do not ascend", rpc.ErrProtocol)
+			return fmt.Errorf("%w: finished deletions are malformed or do not ascend", rpc.ErrProtocol)
 		}
 		next = a.Next
 		return nil
@@ -124,7 +124,7 @@ func (s *server) finished(ctx context.Context, x *rpc.Exchange, request []byte) 
 	}
 	archive, ok := s.Docket.(Archive)
 	if !ok || m.Before < 0 || m.From < 0 {
-		return fmt.Errorf("%w: no finished releases", ErrBadRequest)
+		return fmt.Errorf("%w: no finished deletions", ErrBadRequest)
 	}
 	if _, err := s.take(ctx, x, Request{Verb: Finished, Vault: m.Vault}, nil); err != nil {
 		return err

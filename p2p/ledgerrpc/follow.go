@@ -214,7 +214,7 @@ func (m *Member) eachSuccession(ctx context.Context, r successionsRequest, take 
 				err = take(l)
 			}
 			if err != nil {
-				return fmt.Errorf("take charter %d: %w", number, err)
+				return fmt.Errorf("take rule set %d: %w", number, err)
 			}
 			number++
 		}

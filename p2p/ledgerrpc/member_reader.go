@@ -17,7 +17,7 @@ func (m *Member) Charters(ctx context.Context, vault ident.CID) ([]ident.Signed,
 		return nil, err
 	}
 	if len(list) == 0 || list[0].CID() != vault {
-		return nil, &rpc.PeerError{Peer: m.node, Verb: string(Charters), Err: fmt.Errorf("%w: another vault's charter", ErrLied)}
+		return nil, &rpc.PeerError{Peer: m.node, Verb: string(Charters), Err: fmt.Errorf("%w: another vault's rule set", ErrLied)}
 	}
 	return list, nil
 }

@@ -123,7 +123,7 @@ func (m *Member) handOver(ctx context.Context, verb Verb, vault ident.CID, part 
 func (m *Member) Released(ctx context.Context, vault ident.CID, from int64, limit int) ([][]byte, error) {
 	limit = min(limit, MaxReleased)
 	if from < 1 || limit < 1 {
-		return nil, fmt.Errorf("ask for releases: %w: %d from number %d", ErrBadRequest, limit, from)
+		return nil, fmt.Errorf("ask for deletions: %w: %d from number %d", ErrBadRequest, limit, from)
 	}
 	var list [][]byte
 	r := releasedRequest{Op: Released, Vault: vault, From: from, Limit: uint64(limit), Zstd: true}
@@ -144,7 +144,7 @@ func checkReleased(parts [][]byte, from int64) error {
 			return fmt.Errorf("%w: %w", rpc.ErrProtocol, err)
 		}
 		if r.Seq < from {
-			return fmt.Errorf("%w: releases do not ascend", ErrLied)
+			return fmt.Errorf("%w: deletions do not ascend", ErrLied)
 		}
 		from = r.Seq + 1
 	}

@@ -35,7 +35,7 @@ func (m *Member) Loss(ctx context.Context, vault ident.CID, nonce [16]byte) (ide
 // Successions implements Successor.
 func (m *Member) Successions(ctx context.Context, vault ident.CID, from int64) ([][]byte, error) {
 	if from < 2 {
-		return nil, fmt.Errorf("ask for successions: %w: from charter %d", ErrBadRequest, from)
+		return nil, fmt.Errorf("ask for successions: %w: from rule set %d", ErrBadRequest, from)
 	}
 	var links [][]byte
 	r := successionsRequest{Op: Successions, Vault: vault, From: from}

@@ -19,8 +19,8 @@ func (s *server) repair(x *rpc.Exchange, vault ident.CID) error {
 	return x.Answer(answer{})
 }
 
-// Repair asks the member to audit and repair a vault now, and does not wait for that. A member of 1.2.0 or
-// earlier refuses with ErrBadRequest.
+// Repair asks the member to audit and repair a vault now, and does not wait for that. A member that lacks
+// the verb refuses with ErrBadRequest.
 func (m *Member) Repair(ctx context.Context, vault ident.CID) error {
 	return m.ask(ctx, Repair, m.vaultRequest(Repair, vault, nil), nil, rpc.Bounds{}, nothing)
 }

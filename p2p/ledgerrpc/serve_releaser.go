@@ -147,7 +147,7 @@ func (s *server) released(ctx context.Context, x *rpc.Exchange, request []byte) 
 		return err
 	}
 	if m.From < 1 || m.Limit < 1 {
-		return fmt.Errorf("%w: no releases", ErrBadRequest)
+		return fmt.Errorf("%w: no deletions", ErrBadRequest)
 	}
 	if _, err := s.take(ctx, x, Request{Verb: Released, Vault: m.Vault}, nil); err != nil {
 		return err

@@ -114,7 +114,7 @@ func parseSuccessions(p []byte) (successionsRequest, error) {
 		return m, err
 	}
 	if m.From < 2 {
-		return m, fmt.Errorf("%w: the first charter has no succession", ErrBadRequest)
+		return m, fmt.Errorf("%w: the first rule set has no succession", ErrBadRequest)
 	}
 	return m, nil
 }

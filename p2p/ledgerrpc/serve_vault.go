@@ -69,7 +69,7 @@ func encodeCharters(list []ident.Signed) ([][]byte, error) {
 		size += len(c.Object)
 	}
 	if size > maxAnswer {
-		return nil, fmt.Errorf("%w: charters of %d bytes", ledger.ErrTooLarge, size)
+		return nil, fmt.Errorf("%w: rule sets of %d bytes", ledger.ErrTooLarge, size)
 	}
 	return encodeSigned(list...)
 }

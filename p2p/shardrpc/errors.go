@@ -23,7 +23,7 @@ var (
 	ErrRange        = store.ErrRange
 	ErrClock        = errors.New("the clocks are too far apart")
 	ErrRevoked      = errkind.New(errkind.NoRight, "the device was revoked")
-	ErrReleased     = errors.New("the segment was released, and its shard erased here")
+	ErrReleased     = errors.New("the segment was deleted, and its shard erased here")
 
 	ErrBusy       = rpc.ErrBusy
 	ErrBadRequest = rpc.ErrBadRequest

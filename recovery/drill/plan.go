@@ -34,7 +34,7 @@ type Plan struct {
 	Command func(ctx context.Context, dir string) error
 	// Check is the text of Command, and tells it from other commands.
 	Check string
-	// FormerCheck, if set, is the Check under which an earlier version scheduled the same command.
+	// FormerCheck, if set, is the Check under which a log that names no folder has the same command.
 	FormerCheck string
 	// Guardians, if set, gives the key in place of this machine's profile.
 	Guardians *devices.Recovery
@@ -60,7 +60,7 @@ func (p Plan) Kind(device ident.PrivateKey) ledger.DrillKind {
 	return p.kindAsTyped(device)
 }
 
-// formerKind is the Kind under which an earlier version scheduled the plan.
+// formerKind is the Kind under which a log that names no folder has the plan.
 func (p Plan) formerKind(device ident.PrivateKey) ledger.DrillKind {
 	p.Check = cmp.Or(p.FormerCheck, p.Check)
 	return p.kindAsTyped(device)

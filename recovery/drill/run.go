@@ -74,7 +74,7 @@ func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) 
 	return out, err
 }
 
-// carryOver gives a job the schedule that an earlier version noted for it, here or with the members.
+// carryOver gives a job the schedule that is noted under its former kind, here or with the members.
 // Several plans share a former kind, so a drill by hand takes none, nor does a job that has its own.
 func (d Drill) carryOver(ctx context.Context, log *drillbook.Log, kind ledger.DrillKind) {
 	former := d.formerKind(d.Profile.Device)

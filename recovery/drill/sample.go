@@ -45,7 +45,7 @@ func fileOf(path string, n *snapshot.Node) file {
 // the key that reads it, and a drill as guardians has a key of its own.
 func fileID(path string) drillbook.FileID { return idOn(ident.PublicKey{}, path) }
 
-// failedBefore also looks under the devices by which earlier versions noted a file.
+// failedBefore also looks under the other devices by which a log may have noted a file.
 func failedBefore(retries map[drillbook.FileID]bool, snap catalog.Snapshot, path string) bool {
 	if len(retries) == 0 {
 		return false

@@ -21,7 +21,7 @@ func Renew(files []string, ch ledger.Charter, addresses []string) (renewed []str
 	})
 }
 
-// firstInstructions end the kits of 1.1.0 and earlier.
+// firstInstructions end the kits that have the shortest instructions.
 const firstInstructions = ", with this text in a file:\n\n  holdfast recover --phrase-file FILE\n  holdfast restore latest --target DIR\n"
 
 // isUnedited reports whether a text is as this release or an earlier one has written it.

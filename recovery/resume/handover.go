@@ -19,7 +19,7 @@ func (b Book) HandOn(machines []settings.Machine, now time.Time) error {
 func LastBackups(machines []settings.Machine) (all []handover.Backup) {
 	for _, m := range machines {
 		for _, s := range m.Sources {
-			if s.Stream != "" || s.Original == "" { // GuardDump is for streams, and an earlier release noted no snapshot
+			if s.Stream != "" || s.Original == "" { // GuardDump is for streams, and a source may name no snapshot
 				continue
 			}
 			last := handover.Backup{Original: s.Original, Host: m.Host, Size: loss.Tally{Items: s.Files, Bytes: s.Bytes}, Time: s.Time.UnixMilli()}

@@ -2,7 +2,7 @@ package settings
 
 import "slices"
 
-// laterKey is the key that release 1.5.0 has stored apart from a job's others.
+// laterKey is the key that may be stored apart from a job's others.
 const laterKey = "small-chunks"
 
 // joined returns the job with that key at the end of its Keys, so that equal jobs compare as equal wherever it was stored.

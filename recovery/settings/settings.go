@@ -25,7 +25,7 @@ type Settings struct {
 type Job struct {
 	Name string `cbor:"name"`
 	Keys Keys   `cbor:"keys"`
-	// Later has what release 1.5.0 has stored apart. Decode moves it to Keys.
+	// Later has what was stored apart. Decode moves it to Keys.
 	Later Keys `cbor:"later_keys,omitempty"`
 }
 

@@ -24,7 +24,7 @@ type Book struct {
 	Losses []InBucket `cbor:"losses,omitempty"` // oldest first
 	Drops  []Drop     `cbor:"drops,omitempty"`
 	Always []string   `cbor:"always,omitempty"` // the buckets in which every loss is intended
-	// Lessons are by bucket. Those of earlier releases named no folders, and are not read.
+	// Lessons are by bucket. Those under another key name no folders, and are not read.
 	Lessons map[string]Lessons `cbor:"lessons,omitempty" json:",omitempty"`
 	News    []News             `cbor:"news,omitempty" json:",omitempty"`
 	// Returned are the losses whose items are back, oldest first.

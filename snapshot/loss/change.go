@@ -60,7 +60,7 @@ func (c Change) OfOneItem() Change {
 	return c
 }
 
-// Size returns the bytes that were lost. Earlier releases did not record them.
+// Size returns the bytes that were lost. If they are not recorded, all count.
 func (c Change) Size() int64 { return cmp.Or(c.GoneBytes, c.Before.Bytes) }
 
 // ID names the loss with some key in an answer. It has changed by the time that the loss has doubled.

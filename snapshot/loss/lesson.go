@@ -102,7 +102,7 @@ func (l *Look) lesson(lost []*member) (teaches time.Duration, folders string) {
 		isOlder := span(m.Written, l.now) > oldest+oldest/8
 		m.Spared = l.hasSettledName(m) && (!hit[m.Home.upTo(1)] || isOlder)
 	}
-	known := where(recent, func(m *member) bool { return m.Home != home{} }) // an earlier release has noted no homes
+	known := where(recent, func(m *member) bool { return m.Home != home{} }) // a stored member may have no home
 	search := subjectSearch{loss: sum(recent)}
 	search.in(home{}, known, where(l.in(present), l.hasSettledContent))
 	for _, h := range search.found[:min(len(search.found), mostTaught)] {

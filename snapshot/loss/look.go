@@ -35,7 +35,7 @@ type Look struct {
 	met     map[*member]bool    // in a whole look
 	guarded map[*member]float32 // the chances of the settled ones
 	sought  map[uint64]int      // how many more copies of each content are followed
-	unseen  map[uint64]bool     // of an earlier release's census
+	unseen  map[uint64]bool     // of a stored census
 	thinAt  int
 	folders folderLook
 

@@ -8,7 +8,7 @@ import (
 // This file holds when an expiry is planned. An access key can bring an object under a lifecycle rule: by a tag, by a
 // copy onto itself, by another size or by a rename. So each member remembers when it was due before such a change.
 
-// deadline is a time in seconds. The zero value is unknown, as in the members of an earlier release, and has passed.
+// deadline is a time in seconds. The zero value is unknown, as in a member without a plan, and has passed.
 type deadline uint32
 
 const never deadline = math.MaxUint32

@@ -16,7 +16,7 @@ type member struct {
 	edited bool   // this look has found a sound database in its place, of about its size or larger
 }
 
-// plan has what decides whether a member may go without an alarm. Earlier releases did not store it.
+// plan has what decides whether a member may go without an alarm. A stored member may lack it.
 type plan struct {
 	Home home     // where it lay when it became settled
 	Due  deadline // from when its expiry is planned

@@ -19,7 +19,7 @@ type Tracker struct {
 	Names   []byte   `cbor:"names,omitempty" json:",omitempty"` // the same, each ended by a zero byte
 	Folders []folder `cbor:"folders,omitempty"`
 	Awaited int      `cbor:"awaited,omitempty"` // how many members must return for the last loss to count as restored
-	States  []census `cbor:"states,omitempty"`  // left by an earlier release
+	States  []census `cbor:"states,omitempty"`  // only read, and replaced at the first look
 
 	Began int64 `cbor:"began,omitempty" json:",omitempty"` // the time of a writer's first look at a bucket
 
@@ -68,7 +68,7 @@ func (t *Tracker) unpack() {
 	plans, names := t.Plans, string(t.Names)
 	for p := range slices.Chunk(t.Sample, binary.Size(history{})) {
 		m := &member{}
-		read, _ := binary.Decode(plans, binary.BigEndian, &m.plan) // an earlier release has left none
+		read, _ := binary.Decode(plans, binary.BigEndian, &m.plan) // there may be none
 		plans = plans[read:]
 		m.path, names, _ = strings.Cut(names, "\x00")
 		_, err := binary.Decode(p, binary.BigEndian, &m.history)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// census is how earlier releases remembered a state. The first look is compared with it, so that an upgrade hides no wipe.
+// census is a state that was stored without members. The first look is compared with it, so that an upgrade hides no wipe.
 type census struct {
 	Time   int64  `cbor:"time"`
 	Tally  Tally  `cbor:"tally"`
@@ -40,7 +40,7 @@ func (c census) contents() (all Contents) {
 	return all
 }
 
-// Held returns what the last look has counted, also that of an earlier release.
+// Held returns what the last look has counted, or else the stored census.
 func (t *Tracker) Held() Tally {
 	if len(t.States) > 0 {
 		return t.lastCensus().Tally

@@ -309,7 +309,7 @@ func isUnfinishedFolder(info fs.FileInfo, n *snapshot.Node) bool {
 	return info != nil && info.Mode()&(fs.ModeSticky|fs.ModePerm) == unfinishedMode && n.Mode&stickyBit == 0
 }
 
-// isStream reports whether a file is the output of a command. Earlier versions and restic stored those with mode 0644.
+// isStream reports whether a file is the output of a command. A snapshot may have those with mode 0644, as restic's do.
 // It is a source of its own that was in no file system, and is dated by its backup.
 //
 // SPEC: Streams come back with mode 0600.

@@ -9,7 +9,7 @@ import (
 )
 
 // GuardName is a file among the folders of a vault's lanes, which is made before the first log with a gap. Programs
-// up to 1.2.0 would overlook such a log. They take this name for a lane, fail to list it, and refuse the volume.
+// that know no gaps would overlook such a log. They take this name for a lane, fail to list it, and refuse the volume.
 const GuardName = "0000000000000000000000000000000000000000000000000000000000000000"
 
 // maxGap is more than any shard's header takes.

@@ -16,5 +16,5 @@ func NewCommitNonce() (nonce [16]byte) {
 	return nonce
 }
 
-// IsCommitNonce reports whether a writer says that a shard is for a bucket commit. Release 1.0.0 did not say so.
+// IsCommitNonce reports whether a writer says that a shard is for a bucket commit. A writer need not say so.
 func IsCommitNonce(nonce [16]byte) bool { return bytes.HasPrefix(nonce[:], []byte(commitMark)) }

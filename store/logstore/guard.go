@@ -1,6 +1,6 @@
 package logstore
 
-// This file holds the rule that keeps programs up to 1.2.0 from serving a volume whose logs they would overlook.
+// This file holds the rule that keeps programs that know no gaps from serving a volume whose logs they would overlook.
 //
 // SPEC: The guard is durable before a file with a gap is made, and is never removed.
 

@@ -89,7 +89,7 @@ func (l *lane) loadFile(f fs.DirEntry, found map[logs.Name]remains) error {
 		}
 		r := found[n]
 		r.files = append(r.files, name)
-		// A crash can leave two files of one log. One is empty, or an earlier release was copying it without its gap.
+		// A crash can leave two files of one log. One is empty, or it was being copied without its gap.
 		if size := layout.Size(info.Size()); size > r.data.size {
 			r.data.layout, r.data.size, r.data.written = layout, size, info.ModTime().UnixMilli()
 		}

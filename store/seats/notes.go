@@ -32,7 +32,7 @@ func Failure(home string, s Seat) string {
 	return string(text)
 }
 
-// Cause is what kind of error keeps a seat from starting. It is empty for any other, and if an earlier release runs the nodes.
+// Cause is what kind of error keeps a seat from starting. It is empty for any other, and if the note names none.
 type Cause string
 
 // The causes that have a remedy of their own.

@@ -25,7 +25,7 @@ type notesContent struct {
 // mostHeldBytes limits each of Held, HeldLists and Mounts.
 const mostHeldBytes = 1 << 20
 
-// separateFiles names the files in which earlier releases kept some of the content.
+// separateFiles names the files that may still have some of the content.
 func (c *notesContent) separateFiles() map[statefile.Kind]*[]byte {
 	return map[statefile.Kind]*[]byte{statefile.Held: &c.Held, statefile.HeldLists: &c.HeldLists, statefile.Mounts: &c.Mounts}
 }

@@ -32,7 +32,7 @@ func (s session) refusers() object.Refusals {
 	text, _ := linkguard.ReadFile(r.path) // a cache
 	for line := range strings.Lines(string(text)) {
 		node, size, _ := strings.Cut(strings.TrimSpace(line), " ")
-		r.nodes[node], _ = strconv.Atoi(size) // 0 where earlier versions wrote none
+		r.nodes[node], _ = strconv.Atoi(size) // 0 if the line has none
 	}
 	return r
 }

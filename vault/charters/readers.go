@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	errLaneBehind = fmt.Errorf("%w: no member has shown the owner's lane up to the charter in force", poll.ErrNoQuorum)
+	errLaneBehind = fmt.Errorf("%w: no member has shown the owner's lane up to the rule set in force", poll.ErrNoQuorum)
 	errReplaced   = errors.New("the grant was replaced or revoked meanwhile")
 )
 

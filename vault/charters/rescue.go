@@ -197,7 +197,7 @@ func (chg *Changer) timeliest(answers []poll.Answer[ledger.LossProof], need int)
 }
 
 // ErrOtherKey says that a member offers another vote key than the successor names.
-var ErrOtherKey = errors.New("its vote key differs from the one in the new charter")
+var ErrOtherKey = errors.New("its vote key differs from the one in the new rule set")
 
 // LossOf asks a member, as the successor names it, for its word, and verifies it. One that does
 // not know the vault any more is given it. Any other gets the owner's lane: it may be left with an old

@@ -52,7 +52,7 @@ func Remember(path string, place Place) error {
 	return nil
 }
 
-// remembering returns the text of a key file that names a place, too. Earlier releases read
+// remembering returns the text of a key file that names a place, too. A reader may take
 // at most keyLimit bytes: each vault keeps as many addresses as there is room for.
 func remembering(old []byte, place Place) (string, error) {
 	key, err := ParseKey(old)

@@ -218,7 +218,7 @@ func (b Book) closeKilled(job string, r *Runs) {
 	}
 	r.Open, r.Ended, r.Error = false, r.Started, "the run was killed, or the machine stopped, before it ended"
 	var mark memory.Mark
-	_ = b.read(job, markFile, &mark) // an earlier release has left none
+	_ = b.read(job, markFile, &mark) // there may be none
 	if cause := mark.Cause(); cause != "" {
 		r.Error = "the run was killed " + cause
 	}

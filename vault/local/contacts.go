@@ -35,7 +35,7 @@ type Contacts struct {
 	Waited int64 `cbor:"waited,omitempty"` // ms; when a search last waited for the nodes that were silent
 }
 
-// Contact is a node that has answered. It has addresses only if an earlier release has noted it.
+// Contact is a node that has answered. It has addresses only if the file has noted them.
 type Contact struct {
 	Node     ident.PublicKey `cbor:"node"`
 	Operator ident.PublicKey `cbor:"operator"`
@@ -65,7 +65,7 @@ func (c Contacts) Keys() (out []ident.PublicKey) {
 	return out
 }
 
-// Addrs returns the addresses that an earlier release has noted.
+// Addrs returns the addresses that the file has noted.
 func (c Contacts) Addrs() (out []string) {
 	for _, n := range c.Nodes {
 		if n.Addr != "" {

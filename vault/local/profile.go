@@ -197,7 +197,7 @@ func (p Profile) FirstCharter() (ledger.Charter, error) {
 		return ledger.Charter{}, fmt.Errorf("%w: %v", ErrProfile, err)
 	}
 	if p.Charter.CID() != p.Vault {
-		return ledger.Charter{}, fmt.Errorf("%w: its charter is another vault's", ErrProfile)
+		return ledger.Charter{}, fmt.Errorf("%w: its rule set is another vault's", ErrProfile)
 	}
 	return c, nil
 }

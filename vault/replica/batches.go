@@ -45,7 +45,7 @@ func (rep *Replica) fetchBatch(ctx context.Context, links []history.Link) error 
 	m := rep.readiest()[0]
 	begun := time.Now()
 	bodies, err := rep.Member(m).Bodies(ctx, rep.vault, names)
-	blameless := errors.Is(err, ledgerrpc.ErrBadRequest) || ctx.Err() != nil // an earlier version, or a slow line
+	blameless := errors.Is(err, ledgerrpc.ErrBadRequest) || ctx.Err() != nil // it lacks the verb, or the line is slow
 	if blameless {
 		rep.paces.note(m.Node, time.Since(begun), nil)
 	} else {

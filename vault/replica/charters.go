@@ -166,7 +166,7 @@ func (rep *Replica) followLongest(ctx context.Context, nodes []ident.PublicKey) 
 		rep.miss(missed)
 	}
 	if disputed {
-		rep.Warn("former members have certified two charters with the number %d, and this machine may show an old state. On a machine that was in use before, run holdfast vault change --renew --phrase-file KIT; then set this one up again", chain.Len())
+		rep.Warn("former members have certified two rule sets with the number %d, and this machine may show an old state. On a machine that was in use before, run holdfast vault change --renew --phrase-file KIT; then set this one up again", chain.Len())
 	}
 	if stays {
 		return nil

@@ -60,7 +60,7 @@ func (rep *Replica) mendPast(ctx context.Context, lane ident.PublicKey, list []c
 		links, height, want = append(links, page...), height-int64(len(page)), prev
 	}
 	if height < int64(len(here)) {
-		rep.Warn("%d entries of lane %s are false: members of an earlier charter have certified them, and the lane's key may be stolen", int64(len(here))-height, lane.Short())
+		rep.Warn("%d entries of lane %s are false: members of an earlier rule set have certified them, and the lane's key may be stolen", int64(len(here))-height, lane.Short())
 		if err := rep.cut(ctx, lane, height); err != nil {
 			return false, err
 		}

@@ -22,7 +22,7 @@ func (rep *Replica) AskIntroducer(ctx context.Context, segment ident.CID) (histo
 	defer cancel()
 	m, begun := rep.readiest()[0], time.Now()
 	body, err := rep.Member(m).BodyWith(ctx, rep.vault, segment)
-	if rep.paces.note(m.Node, time.Since(begun), nil); err != nil { // an earlier version refuses, which is no fault
+	if rep.paces.note(m.Node, time.Since(begun), nil); err != nil { // a member that lacks the verb refuses, which is no fault
 		return history.Link{}, err
 	}
 	id := ident.SumDagCBOR(body)

@@ -44,7 +44,7 @@ func (rep *Replica) completeCharter(ctx context.Context) (bool, error) {
 	}
 	link.Body = body
 	if err := rep.succeed(ctx, link); err != nil {
-		return false, fmt.Errorf("complete charter %.8s: %w", head.CID.Hex(), err)
+		return false, fmt.Errorf("complete rule set %.8s: %w", head.CID.Hex(), err)
 	}
 	return true, nil
 }

@@ -22,7 +22,7 @@ func Open(ctx context.Context, where lookup.Lookup) (*visit.Visit, error) {
 	if err != nil {
 		return visit.Open(ctx, where)
 	}
-	visited := filepath.Join(h.CacheDir(where.Vault), "visited") // where earlier releases kept these addresses
+	visited := filepath.Join(h.CacheDir(where.Vault), "visited") // these addresses may still be in the cache
 	text, _ := local.ReadLimited(visited, 16<<10)
 	before := slices.DeleteFunc(strings.Fields(string(text)), func(a string) bool { return p2p.CheckAddress(a) != nil })
 	where.Bootstrap, where.Options = slices.Concat(where.Bootstrap, before), h.WithBook(where.Options)

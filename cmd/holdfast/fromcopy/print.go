@@ -155,7 +155,7 @@ func (c *Copy) PrintUploads() {
 			a.Emit(uploadMessage{cli.Time(u.First), cli.Time(u.Last), u.Bytes, u.Entries, u.Deletions, u.Charters, u.Markers, u.Overwrites})
 			continue
 		}
-		a.Printf("  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u, a.OutTerms("charter", "rule change")))
+		a.Printf("  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u, a.OutWords(a.OutTerms("charter", "rule change"), "rule change")))
 	}
 }
 

@@ -104,7 +104,7 @@ func guardianShareShow(a *cli.App) *cobra.Command {
 				return err
 			}
 			if own.Charter.Number != own.Newest.Number {
-				a.Warn("this share is of charter %d of the vault; the one in force, number %d, names other guardians", own.Charter.Number, own.Newest.Number)
+				a.Warn("this share is of rule set %d of the vault; the one in force, number %d, names other guardians", own.Charter.Number, own.Newest.Number)
 			}
 			if page != "" {
 				return keepSharePage(a, language, own, key.Name, page)

@@ -260,7 +260,7 @@ func (a *adding) describe(ctx context.Context, c offsite.Config, t *offsite.Tria
 	}
 }
 
-// checkLeftOut finds a job that would store a bucket's key, as one of an earlier release may.
+// checkLeftOut finds a job that would store a bucket's key, because its patterns do not leave that out.
 // A folder has no key, and backups leave the copy's own entries out by themselves.
 func checkLeftOut(h local.Home, at remote.Address) error {
 	if at.IsFolder() {

@@ -51,7 +51,7 @@ func (d *deadDisks) printFindings() {
 			"a change of the vault's rules cannot be verified from these disks, nor which backups were finished after it"))
 	}
 	if f.Unvouched {
-		d.Warn("without the first %s, guardians' key files do not prove that this is your vault: a forged disk could have supplied all of it; check the files, or use the words or a share code", d.ErrTerms("charter", "rules"))
+		d.Warn("without the first rules, guardians' key files do not prove that this is your vault: a forged disk could have supplied all of it; check the files, or use the words or a share code")
 	}
 	if f.Damaged+f.Gaps > 0 {
 		d.Warn("the %s on these disks is incomplete; unreadable entries: %d, absent snapshots: %d", d.ErrTerms("ledger", "history"), f.Damaged, f.Gaps)

@@ -58,7 +58,7 @@ func holdObjectsFirst(ctx context.Context, a *cli.App, s *vault.Session) {
 	exposed, _ := s.Catalog.ExposedObjects(ctx, s.Replica.DeviceLanes()) // the choice of snapshots reports a failure
 	if len(exposed) > 0 && s.Replica.Rights() == ledger.Full {
 		if _, err := s.Begin(ctx); err != nil {
-			a.Warn("routine expiry can delete objects that an earlier release has stored, and they cannot be held now: %v", err)
+			a.Warn("routine expiry can delete objects that were stored without a hold, and they cannot be held now: %v", err)
 		}
 	}
 }

@@ -129,7 +129,7 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 			a.Printf("  member %-16s %s  %s\n", v.Member, v.State, v.Why)
 		}
 		if k.Segments > 0 {
-			a.Printf("released: %s\n", prose.Plural(k.Segments, "segment"))
+			a.Printf("%s: %s\n", a.OutWords("released", "deleted"), prose.Plural(k.Segments, "segment"))
 		}
 	}
 	if k.Request.Kind != ledger.RequestCharter && (k.State.Open() || k.State == ledger.StateCertified) {

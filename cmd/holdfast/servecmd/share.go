@@ -26,7 +26,7 @@ func share(ctx context.Context, a *cli.App, c gateway.Config) {
 	case errors.Is(err, tablestore.ErrNoTable):
 		a.Warn(notYet + "; the first start of the gateway stores it there")
 	case errors.Is(err, gateway.ErrOtherVersion):
-		a.Warn(notYet + ", because the gateway is of an earlier release; restart it with this program")
+		a.Warn(notYet + ", because the gateway runs an older program; restart it with this program")
 	case errors.Is(err, tablestore.ErrStandby), errors.Is(err, tablestore.ErrOtherWriter):
 		a.Warn(notYet + ", because another gateway writes; repeat the command on that machine, unless both share their key file")
 	default:

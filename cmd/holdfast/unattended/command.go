@@ -17,7 +17,7 @@ func Named(name string, user bool) (timer.Timer, error) {
 	return timer.Timer{Name: name, User: user, Dir: cli.Absolute(h.Dir)}, err
 }
 
-// AddedByHand returns a test for the lines of a crontab that earlier versions advised where there was no systemd.
+// AddedByHand returns a test for the lines of a crontab that a person has added where there was no systemd.
 // IsOwn gets the words that follow the verb.
 func AddedByHand(home, verb string, isOwn func(args []string) bool) func(line string) bool {
 	return func(line string) bool {

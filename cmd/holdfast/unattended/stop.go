@@ -49,7 +49,7 @@ func StopRuns(ctx context.Context, a *cli.App, running []destination.Book, grace
 			return false, ctx.Err()
 		case errors.Is(err, destination.ErrBusy):
 			return false, exit.WithHint(errors.New("an off-site run does not stop"), exit.Busy,
-				"its disk may hang, or an earlier release has started it; end that holdfast process, and run the command again")
+				"its disk may hang, or an older program has started it; end that holdfast process, and run the command again")
 		case err != nil:
 			return false, err
 		}

@@ -157,7 +157,7 @@ func printVault(a *cli.App, s *vault.Session) {
 		a.Printf("long past: %s\n", v.LongPast)
 	}
 	if showsNetwork {
-		a.Printf("%s\n", versionSettings(s.Replica.Charter()))
+		a.Printf("%s\n", versionSettings(a, s.Replica.Charter()))
 	} else {
 		a.Printf("rules of version %d%s\n", v.Version, prose.Mark(v.StrictHolds > 0, "   strict holds of up to "+span(v.StrictHolds)))
 	}
@@ -167,7 +167,7 @@ func printVault(a *cli.App, s *vault.Session) {
 
 func printMembers(a *cli.App, v vaultMessage, created time.Time) {
 	a.Printf("network %s   created %s\n", v.Network, typed.FormatTime(created))
-	a.Printf("charter %d   code %s   %d members, a quorum is %d\n", v.Charter, v.Code, len(v.Members), v.Quorum)
+	a.Printf("%s %d   code %s   %d members, a quorum is %d\n", a.OutWords("charter", "rule set"), v.Charter, v.Code, len(v.Members), v.Quorum)
 	for _, m := range v.Members {
 		a.Printf("  member %-16s operator %s   zone %s\n", visible.Name(m.Name), prose.Short(m.Operator), visible.Name(m.Zone))
 	}

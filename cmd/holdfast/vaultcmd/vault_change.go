@@ -370,7 +370,7 @@ func ReportChange(a *cli.App, out charters.Changed, voided []messages.Voided, er
 		return
 	}
 	if out.Done {
-		a.Printf("charter %d %s\n", out.Charter.Number, out.Charter.CID())
+		a.Printf("%s %d %s\n", a.OutWords("charter", "rule set"), out.Charter.Number, out.Charter.CID())
 		return
 	}
 	a.Printf("request %s\n", out.Request.Hex())

@@ -56,13 +56,14 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 }
 
 // versionSettings says in one line which version a charter has, and what it sets.
-func versionSettings(c ledger.Charter) string {
+func versionSettings(a *cli.App, c ledger.Charter) string {
+	name := a.OutWords("charter version", "rules of version")
 	if !c.Upgraded() {
-		return "charter version 1: no holds and no guarded membership; to get them: holdfast vault change --upgrade --phrase-file KIT"
+		return name + " 1: no holds and no guarded membership; to get them: holdfast vault change --upgrade --phrase-file KIT"
 	}
 	guarded := "off"
 	if c.GuardedMembers {
 		guarded = "on"
 	}
-	return fmt.Sprintf("charter version %d   %s   guarded membership is %s", c.V, newstext.StrictHoldsText(c), guarded)
+	return fmt.Sprintf("%s %d   %s   guarded membership is %s", name, c.V, newstext.StrictHoldsText(c), guarded)
 }

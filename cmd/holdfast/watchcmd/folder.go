@@ -34,5 +34,5 @@ func withoutFolder(command string) string { return changeOfFolder.ReplaceAllStri
 
 var anyChangeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'])+; )+`)
 
-// withoutAnyFolder returns the text by which earlier versions knew a command in a drill log.
+// withoutAnyFolder returns the text by which a drill log that names no folder knows a command.
 func withoutAnyFolder(command string) string { return anyChangeOfFolder.ReplaceAllString(command, "") }

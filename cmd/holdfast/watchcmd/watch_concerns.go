@@ -73,7 +73,7 @@ func (w *watcher) tellConcerns(ctx context.Context, events news.SeenFile, routes
 	return nil
 }
 
-// adoptBlind takes over the file with which earlier versions noted an open alarm of the kind blind, so that its end is sent.
+// adoptBlind takes over a separate file that notes an open alarm of the kind blind, so that its end is sent.
 func (w *watcher) adoptBlind(ctx context.Context, marker string, routes []concern.Route) {
 	info, err := os.Stat(marker)
 	if err != nil {

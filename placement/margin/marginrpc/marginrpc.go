@@ -87,7 +87,7 @@ func Ask(ctx context.Context, opener rpc.Opener, ch ledger.Charter) margin.Repor
 	ctx, cancel := pace.Within(ctx, askLimit)
 	defer cancel()
 	all := fan.Map(ch.Members, fan.All, func(m ledger.Member) margin.Report {
-		found, _ := AskOne(ctx, opener, m.Node, ch.ID()) // a member that is down, or of an older release, has no say
+		found, _ := AskOne(ctx, opener, m.Node, ch.ID()) // a member that is down, or lacks the protocol, has no say
 		return found
 	})
 	return Median(slices.DeleteFunc(all, func(r margin.Report) bool { return r.Level == "" }))

@@ -104,9 +104,9 @@ func (k Case) checkApprovable(inForce ledger.Charter) error {
 	case k.short && k.gap == gapFlood:
 		return ErrShortID
 	case k.Request.Charter != inForce.CID():
-		return fmt.Errorf("%w: another charter is in force", ledger.ErrSettled)
+		return fmt.Errorf("%w: another rule set is in force", ledger.ErrSettled)
 	case k.Request.Kind == ledger.RequestCharter && !readable:
-		return fmt.Errorf("%w: no member shows a valid charter for it", ledger.ErrSettled)
+		return fmt.Errorf("%w: no member shows a valid rule set for it", ledger.ErrSettled)
 	}
 	return nil
 }
@@ -191,7 +191,7 @@ func undoCase(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey)
 	var failed error
 	for _, release := range standing {
 		if kept, err := undoOne(ctx, c, release, key); err != nil {
-			failed = errors.Join(failed, fmt.Errorf("undo release %.8s: %w", release.Hex(), err))
+			failed = errors.Join(failed, fmt.Errorf("undo deletion %.8s: %w", release.Hex(), err))
 		} else {
 			done, least = done+1, min(least, kept)
 		}

@@ -17,7 +17,7 @@ func NewObjectSource() (source [16]byte) {
 	return source
 }
 
-// IsObjectSource reports whether a source is one of NewObjectSource. Earlier releases gave objects the source of their name.
+// IsObjectSource reports whether a source is one of NewObjectSource. Other objects have the source of their name.
 func IsObjectSource(source [16]byte) bool { return bytes.HasPrefix(source[:], []byte(objectPrefix)) }
 
 // MayBeBackup reports whether an entry is a snapshot whose source does not say that it stores objects.

@@ -77,7 +77,7 @@ func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) 
 	if have == nil || have.archived && have.Cert == nil && len(undo) > 0 {
 		ch, ok := charters(said.Charter)
 		if !ok {
-			return false, fmt.Errorf("release %s: %w", said.CID(), ledger.ErrCharter)
+			return false, fmt.Errorf("deletion %s: %w", said.CID(), ledger.ErrCharter)
 		}
 		c, err := ledger.VerifyReleaseCertificate(cert, ch)
 		if err != nil {
@@ -91,20 +91,20 @@ func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) 
 	}
 	u, err := ledger.ReadUndoCertificate(undo)
 	if err == nil && u.Release != said.CID() {
-		err = fmt.Errorf("release %s: %w: a different release was undone", said.CID(), ledger.ErrMismatch)
+		err = fmt.Errorf("deletion %s: %w: a different deletion was undone", said.CID(), ledger.ErrMismatch)
 	}
 	if err != nil {
 		return news, err
 	}
 	ch, ok := charters(u.Charter)
 	if !ok {
-		return news, fmt.Errorf("undo of release %s: %w", u.Release, ledger.ErrCharter)
+		return news, fmt.Errorf("undo of deletion %s: %w", u.Release, ledger.ErrCharter)
 	}
 	if _, err := ledger.VerifyUndoCertificate(undo, ch); err != nil {
 		return news, err
 	}
 	if of, ok := charters(said.Charter); !ok || ch.Number < of.Number {
-		return news, fmt.Errorf("undo of release %s: %w: of an earlier charter", u.Release, ledger.ErrCharter)
+		return news, fmt.Errorf("undo of deletion %s: %w: of an earlier rule set", u.Release, ledger.ErrCharter)
 	}
 	have.Undo, have.Under = slices.Clone(undo), u.Charter // it may share its memory with the certificate
 	return true, nil
@@ -205,7 +205,7 @@ func (r *Set) take(shown []poll.Answer[Shown], charters CharterBy) (news bool, e
 				seq = min(seq, one.Seq-1)
 			}
 			if failed != nil && wrong == nil {
-				wrong = fmt.Errorf("%s sent a release that does not verify: %w", a.Member.Name, failed)
+				wrong = fmt.Errorf("%s sent a deletion that does not verify: %w", a.Member.Name, failed)
 			}
 		}
 		r.seen[a.Member.Node] = max(seq, r.seen[a.Member.Node])
@@ -263,7 +263,7 @@ const (
 	leastReleased = 1 << 10   // that one counts for, however short it is
 )
 
-var errManyReleased = errors.New("it sent more releases than can be processed at once")
+var errManyReleased = errors.New("it sent more deletions than can be processed at once")
 
 // Fetch fetches what one member has to show behind a number.
 func Fetch(ctx context.Context, m poll.Seat, vault ident.CID, seq int64) (out []ledger.Released, last int64, err error) {

@@ -36,7 +36,7 @@ func (r *Set) needsSummary(c poll.Council) bool {
 	return !r.archive.isVouched(c)
 }
 
-var errNoArchive = errors.New("it keeps no list of finished releases")
+var errNoArchive = errors.New("it keeps no list of finished deletions")
 
 // askSummary returns, by node, what each member has shown if the set starts anew. Those that have not agreed
 // have shown nothing yet. It is nil if fewer than a quorum answer at all.

@@ -63,7 +63,7 @@ func (r *Set) markLate(ctx context.Context, c poll.Council) {
 }
 
 // lookUp asks a member for the wanted requests one by one, until an answer is late. A member that lacks
-// one, or is of an earlier version, refuses.
+// one, or lacks the verb, refuses.
 func (r *Set) lookUp(ctx context.Context, m poll.Seat, wanted map[ident.CID]bool) {
 	ctx, cancel := context.WithTimeout(ctx, lookUpLimit)
 	defer cancel()
