@@ -165,8 +165,8 @@ func (w *silenceWorld) step() {
 	for len(w.got) > 0 {
 		w.hear(<-w.got)
 	}
-	const oneRun = 3 * time.Hour // the backups within it count as one
-	isDue := !w.removed && w.pause() > max(72*time.Hour, 3*(w.longest+oneRun))
+	const oneRun = 3 * time.Hour // the backups within it count as one, and a backup may be so late
+	isDue := !w.removed && w.pause() > max(72*time.Hour, 3*(w.longest+oneRun))+oneRun
 	if isSound && isDue && !w.mustStand() {
 		w.Fatalf("no alarm after %v: %+v", w.pause(), f)
 	}
