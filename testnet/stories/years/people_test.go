@@ -259,7 +259,7 @@ func (w *world) typesThen(line string, done func()) result {
 	r := w.run(machine, strings.Fields(strings.NewReplacer("KIT", w.kit, "'", "").Replace(line))...)
 	w.said += r.String()
 	switch vault := w.vault; {
-	case r.code == 0, strings.Contains(r.said, "was released by request"): // the job has carried it out
+	case r.code == 0, strings.Contains(r.said, "was deleted by request"): // the job has carried it out
 		done()
 	case strings.Contains(r.String(), "waiting:"):
 		w.plans(w.toNextSunday(), line, func() {
