@@ -47,3 +47,13 @@ func (f Facts) lossExplainsJob(s jobs.State) bool {
 		return !snap.Open || slices.Contains(snap.Info.Tags, "job:"+s.Name)
 	})
 }
+
+// ExplainedJobs names the jobs whose failure has no alarm, because a sudden loss stands for it.
+func (f Facts) ExplainedJobs() (names []string) {
+	for _, s := range f.Jobs {
+		if f.lossExplainsJob(s) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}

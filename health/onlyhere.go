@@ -35,9 +35,38 @@ func hasMadeVault(s *vault.Session) bool {
 // IsCalledSafe reports whether a good verdict may have the word. It follows CountCopies.
 //
 // SPEC: No verdict says "safe" while the only kit may lie on this machine, or while every node runs on it and no copy counts.
-func IsCalledSafe(st status.Status) bool {
-	return st.OnlyHere == status.OnlyHere{} && !needsStore(st)
+func IsCalledSafe(st status.Status) bool { return SafetyOf(st.OnlyHere, st.Places) == Safe }
+
+// Safety says how far sound data depends on one machine.
+type Safety string
+
+// The degrees of safety, from the best.
+const (
+	Safe         Safety = "safe"
+	Copied       Safety = "copied"      // only an off-site copy survives the store's machine
+	CopyBehind   Safety = "copy_behind" // that copy lacks the newest data
+	NeedsKit     Safety = "needs_kit"   // the only kit may lie on this machine
+	OnOneMachine Safety = "one_machine"
+)
+
+// SafetyOf takes the fields of a status after CountCopies. Places is nil for a vault without a store.
+func SafetyOf(here status.OnlyHere, p *status.Places) Safety {
+	needsMachine := p != nil && p.NeedsMachine
+	switch {
+	case here.Nodes, needsMachine && !p.CopySurvives:
+		return OnOneMachine
+	case here.Kit:
+		return NeedsKit
+	case !needsMachine:
+		return Safe
+	case !p.CopyLacksSince.IsZero():
+		return CopyBehind
+	}
+	return Copied
 }
+
+// SurvivesMachine reports whether all data could be recovered after the loss of that machine.
+func (s Safety) SurvivesMachine() bool { return s == Safe || s == Copied }
 
 func needsStore(st status.Status) bool { return st.Places != nil && st.Places.NeedsMachine }
 

@@ -14,6 +14,15 @@ import (
 // LacksQuorum reports whether too few members answer for an ordinary change.
 func (f Facts) LacksQuorum() bool { return f.hasData() && !f.Status.HasQuorum() }
 
+// HasStopped reports whether silent operators cost a vault in use its quorum, while all its data can be read.
+func (f Facts) HasStopped() bool {
+	readable := []status.Verdict{status.VerdictMissing, status.VerdictReduced, status.VerdictNoBackups, status.VerdictUnknown}
+	isOnDisks := f.Store.Alone || f.Store.Elsewhere
+	isInUse := !isOnDisks && f.Moves.Folder == ""
+	lacksVoters := !f.Status.Voters.Accept() && f.Status.Next(f.Standing).Kind == status.StepBringBack
+	return slices.Contains(readable, f.Verdict()) && isInUse && lacksVoters
+}
+
 // withoutIdleChanges leaves out the notes that only propose a change, until one can pass.
 func (f Facts) withoutIdleChanges(all []concern.Concern) []concern.Concern {
 	proposals := []concern.Kind{ChangeDue, ReplacementsSpent, GrowthWaits, LongPastOff, ObjectsExposed}

@@ -35,6 +35,22 @@ func TestWithoutAQuorumNoConcernAdvisesAChange(t *testing.T) {
 	}
 }
 
+func TestBackupsHaveStoppedWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	f := healthtest.Healthy()
+	if f.HasStopped() {
+		t.Error("a sound vault has stopped")
+	}
+	loseQuorum(&f)
+	if !f.HasStopped() {
+		t.Errorf("it has not stopped, with the verdict %s and the step %+v", f.Verdict(), f.Status.Next(f.Standing))
+	}
+	f.Status.Report.LostCount = 1
+	if f.HasStopped() {
+		t.Error("the stop hides that data cannot be read")
+	}
+}
+
 func TestAnUnfinishedChangeIsNamedWithItsEnd(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(*health.Facts){

@@ -70,22 +70,50 @@ func (f Facts) orCopies(plan ...remedy.Remedy) remedy.Plan {
 	return situation.WithCopies(plan, f.Store.Leads())
 }
 
-// explain says in the owner's words why a check has failed, and what to do.
-func (f Facts) explain(cause error) (why string, next remedy.Plan) {
+// Outage says why a check has failed.
+type Outage string
+
+// The outages.
+const (
+	OutageLockedOut   Outage = "locked_out"
+	OutageDisks       Outage = "disks" // situation.Store.Unreachable has the cause and the remedies
+	OutageRefused     Outage = "refused"
+	OutageUnreachable Outage = "unreachable"
+	OutageOther       Outage = "other_fault"
+)
+
+// OutageOf judges the error of a check.
+func OutageOf(store situation.Store, cause error) Outage {
+	isOnDisks, isUnanswered := store.Alone || store.Elsewhere, errors.Is(cause, poll.ErrNetwork)
 	switch {
 	case errors.Is(cause, replica.ErrNoRight):
+		return OutageLockedOut
+	case store.Alone && store.HasFault(), isOnDisks && isUnanswered:
+		return OutageDisks
+	case !isUnanswered:
+		return OutageOther
+	case denial.In(cause):
+		return OutageRefused
+	}
+	return OutageUnreachable
+}
+
+// explain says in the owner's words why a check has failed, and what to do.
+func (f Facts) explain(cause error) (why string, next remedy.Plan) {
+	switch outage := OutageOf(f.Store, cause); {
+	case outage == OutageLockedOut:
 		return "this machine was revoked, or its grant has ended",
 			remedy.Plan{{Text: "holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"}}
-	case f.Store.Alone && f.Store.HasFault(), (f.Store.Alone || f.Store.Elsewhere) && errors.Is(cause, poll.ErrNetwork):
+	case outage == OutageDisks:
 		why, plan := f.Store.Unreachable(cause)
 		if f.Standing.Answers == 0 {
 			return why, f.orCopies(plan...)
 		}
 		return why, plan
-	case !errors.Is(cause, poll.ErrNetwork):
+	case outage == OutageOther:
 		text := f.either(failure.Text(cause), failure.RewordForDisks(cause.Error(), cause))
 		return failure.Shorten(prose.Gist(text), 300), remedy.Plan{{Text: "fix that cause, then: holdfast watch --once"}}
-	case denial.In(cause):
+	case outage == OutageRefused:
 		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(remedy.Remedy{Text: denial.Next(cause)})
 	case f.Standing.Answers == 0:
 		return "too few of its operators answer", f.orCopies(remedy.Remedy{Text: hintNetwork + f.WatchFlags})

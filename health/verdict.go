@@ -102,11 +102,19 @@ func (f Facts) unreadable(next remedy.Plan) concern.Concern {
 		return c
 	case st.Gone > 0 && !st.IsLost():
 		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+", but "+InCopy(st), "").With(next...)
-	case st.Gone > 0 && st.CopiesUnseen, len(st.Rescue.Leads) > len(f.Copies): // some copy was not counted
+	case f.hasUncountedCopy():
 		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), "").With(next...)
 	}
 	return critical(DataLost, "", data+" is lost"+prose.Mark(from != "", ": it is gone from "+from)+prose.Mark(len(st.Rescue.From) > 0, "; "+InCopy(st)), "").With(next...)
 }
+
+func (f Facts) hasUncountedCopy() bool {
+	mayBeElsewhere := f.Status.Gone > 0 && f.Status.CopiesUnseen
+	return mayBeElsewhere || len(f.Status.Rescue.Leads) > len(f.Copies)
+}
+
+// IsLost reports whether the verdict calls data lost: it is gone from the nodes, and no uncounted copy may have it.
+func (f Facts) IsLost() bool { return f.Headline().Kind == DataLost && !f.hasUncountedCopy() }
 
 // goneFrom names the places that answer, and have lost shards; empty if there are none.
 func (f Facts) goneFrom() string {

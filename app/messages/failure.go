@@ -6,14 +6,6 @@ import (
 	"holdfast/internal/remedy"
 )
 
-// Warning is printed by any command, on standard error, for a problem that does not stop it.
-type Warning struct {
-	Message string `json:"message"`
-}
-
-// MessageType implements Message.
-func (Warning) MessageType() string { return "warning" }
-
 // Failure is printed by any command that fails, as the last line on standard error.
 type Failure struct {
 	Code    int           `json:"code"` // the exit code

@@ -6,7 +6,19 @@ type KeepLine struct {
 	Kind      string   `json:"kind"` // pairing, reading or address
 	Line      string   `json:"line"`
 	Addresses []string `json:"addresses"` // of this machine
+
+	Limit LineLimit `json:"limit,omitempty"` // of the first address: machine, local or may_change
 }
+
+// LineLimit says from where a line cannot be used, or why it may stop working.
+type LineLimit string
+
+// The limits.
+const (
+	LimitMachine   LineLimit = "machine"
+	LimitLocal     LineLimit = "local"
+	LimitMayChange LineLimit = "may_change"
+)
 
 // MessageType implements Message.
 func (KeepLine) MessageType() string { return "keep_line" }

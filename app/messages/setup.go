@@ -107,6 +107,8 @@ type SetupEnd struct {
 	Config   string   `json:"config"`
 	Jobs     []string `json:"jobs"`
 	Todo     []Todo   `json:"todo"` // what the owner still has to do
+
+	Open string `json:"open,omitempty"` // the kind of the gravest todo for which setup calls itself not complete
 }
 
 // MessageType implements Message.

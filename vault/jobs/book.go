@@ -69,6 +69,7 @@ type Runs struct {
 	Started, Ended, Succeeded time.Time
 	Open                      bool   // the run that started last has recorded no end
 	Error                     string // of the run that ended last; empty after a success
+	Cause                     Cause  `json:",omitempty"` // the kind of Error; it may be missing
 	DiskAdvice                string `json:",omitempty"` // the end of Error, if that says how to mend a disk of this machine's store
 }
 
@@ -217,6 +218,7 @@ func (b Book) closeKilled(job string, r *Runs) {
 		return
 	}
 	r.Open, r.Ended, r.Error = false, r.Started, "the run was killed, or the machine stopped, before it ended"
+	r.Cause = CauseKilled
 	var mark memory.Mark
 	_ = b.read(job, markFile, &mark) // there may be none
 	if cause := mark.Cause(); cause != "" {

@@ -11,6 +11,7 @@ const (
 type Logged struct {
 	Started, Ended time.Time
 	Error          string // empty after a success
+	Cause          Cause  `json:",omitempty"`
 }
 
 // Log returns a job's last runs, the newest first. No alarm rests on it, so it is empty if it cannot be read.
@@ -23,6 +24,6 @@ func (b Book) Log(job string) (runs []Logged) {
 
 // log is for a caller that holds the job's lock.
 func (b Book) log(job string, r Runs) {
-	runs := append([]Logged{{r.Started, r.Ended, r.Error}}, b.Log(job)...)
+	runs := append([]Logged{{r.Started, r.Ended, r.Error, r.Cause}}, b.Log(job)...)
 	_ = b.write(job, logFile, runs[:min(len(runs), logRuns)]) // the record of the run says why
 }

@@ -32,6 +32,7 @@ type Recording struct {
 	Now      func() time.Time                   // time.Now if nil
 
 	DiskAdvice func(error) string // finds Runs.DiskAdvice for a failure of Work; may be nil
+	ExitName   func(error) string // names the exit code of a failure of Work; may be nil
 }
 
 // Record does the work as a run of a job, and returns the job's new state and the work's error. A failure is
@@ -62,6 +63,7 @@ func (b Book) Record(ctx context.Context, s State, r Recording) (State, error) {
 	warn(r.Tell(ctx, before)) // a killed run, which this one would hide
 	failed := unlessPanic(r.Work)
 	s.Now, s.Unread = now(), nil
+	run.runs.Cause = r.causeOf(failed)
 	run.runs.DiskAdvice = ""
 	if failed != nil && r.DiskAdvice != nil {
 		run.runs.DiskAdvice = Redact(r.DiskAdvice(failed))

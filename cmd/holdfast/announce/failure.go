@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/textfile"
@@ -67,7 +68,7 @@ func unseenByVisit(ctx context.Context, a *cli.App, s *vault.Session) (list []ne
 	all, doubt := visitorsNews(ctx, a)
 	list, err := s.News.Unseen(all)
 	if err := errors.Join(doubt, err); err != nil {
-		a.Warn("cannot check for deletion requests: %v", err)
+		a.WarnAs(messages.WarnUnchecked, "cannot check for deletion requests: %v", err)
 	}
 	return list, doubt == nil
 }

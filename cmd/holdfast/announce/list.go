@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/lossalarm"
 	"holdfast/vault"
@@ -47,7 +48,7 @@ func returns(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 	book, _ := lossalarm.BookOf(bucketview.Inspect(ctx, s.Replica)) // status reports buckets that cannot be read
 	all, err := lossalarm.Returns(ctx, s, book)
 	if err != nil {
-		a.Warn("the news may lack sudden losses whose data is back: %v", err)
+		a.WarnAs(messages.WarnUnchecked, "the news may lack sudden losses whose data is back: %v", err)
 	}
 	return all
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/newstext"
 	"holdfast/internal/typed"
@@ -29,7 +30,7 @@ const mostNews = 5
 func TellNews(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 	cases, heard, err := s.Requests.CasesHeard(ctx)
 	if err != nil {
-		a.Warn("cannot check for deletion requests: %v", err)
+		a.WarnAs(messages.WarnUnchecked, "cannot check for deletion requests: %v", err)
 		return nil
 	}
 	told, err := s.News.News(ctx, cases)

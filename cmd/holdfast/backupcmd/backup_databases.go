@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"holdfast/app/backup"
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
@@ -28,7 +29,7 @@ func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
 	}
 	var paths, quoted []string
 	for _, db := range failed {
-		a.Warn("%s: this %s database was written during the backup, and may be torn", cli.FileName(db.Path), db.Product)
+		a.WarnAs(messages.WarnInconsistent, "%s: this %s database was written during the backup, and may be torn", cli.FileName(db.Path), db.Product)
 		paths = append(paths, visible.Name(db.Path))
 		quoted = append(quoted, shell.Quote(db.OnDisk))
 	}

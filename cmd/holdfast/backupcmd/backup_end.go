@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"holdfast/app/backup"
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
@@ -17,11 +18,11 @@ import (
 func tellSources(a *cli.App, r backuprun.Result, ifEmpty string) error {
 	for _, p := range r.Snapshot.Emptied {
 		if !isUnread(p, r.Unread) || len(r.Notes.Stalled) == 0 {
-			a.Warn("%s held files in the last snapshot and holds none now", cli.FileName(p))
+			a.WarnAs(messages.WarnEmpty, "%s held files in the last snapshot and holds none now", cli.FileName(p))
 		}
 	}
 	if r.Snapshot.Stats.Files == 0 && len(r.Snapshot.Emptied) == 0 {
-		a.Warn("there was no file to back up%s; %s", prose.Mark(len(r.Notes.Keys) > 0, ", because no backup stores secret keys or the recovery kit"), ifEmpty)
+		a.WarnAs(messages.WarnEmpty, "there was no file to back up%s; %s", prose.Mark(len(r.Notes.Keys) > 0, ", because no backup stores secret keys or the recovery kit"), ifEmpty)
 	}
 	tellNotes(a, r.Notes)
 	tellChanged(a, r.Snapshot.Stats, r.Notes.Changed)
@@ -47,7 +48,7 @@ func backupEnd(a *cli.App, req backup.Request, r backup.Result) error {
 	case backuprun.OutcomeThin:
 		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
 	case backuprun.OutcomeAway:
-		a.Warn("%s", awayText(a, r.Result))
+		a.WarnAs(messages.WarnSpareMissing, "%s", awayText(a, r.Result))
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
@@ -32,7 +33,7 @@ func tellNotes(a *cli.App, n archiver.Notes) {
 		a.Say("read live, because the snapshot does not show these mounts: %s", first(snaps.PathTexts(n.ReadLive), len(n.ReadLive)+n.ReadLiveMore))
 	}
 	if len(n.Unshown) > 0 {
-		a.Warn("not backed up, because the snapshot has no folder for these mounts: %s; add them to the paths, or exclude them",
+		a.WarnAs(messages.WarnLeftOut, "not backed up, because the snapshot has no folder for these mounts: %s; add them to the paths, or exclude them",
 			first(snaps.PathTexts(n.Unshown), len(n.Unshown)+n.UnshownMore))
 	}
 	if len(n.Mixed) > 0 {

@@ -2,6 +2,7 @@ package backupcmd
 
 import (
 	"holdfast/app/backup"
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
@@ -29,7 +30,7 @@ func (e *events) tellWarnings(a *cli.App) {
 // tellStalled names the mounts that did not answer. It is for a backup that has ended without a list of what is unread.
 func (e *events) tellStalled(a *cli.App) {
 	for _, path := range e.stalled {
-		a.Warn("the mount at %s does not answer", cli.FileName(path))
+		a.WarnAs(messages.WarnUnread, "the mount at %s does not answer", cli.FileName(path))
 	}
 }
 
@@ -44,7 +45,7 @@ func tellNewKeys(a *cli.App, paths []string) {
 	for _, path := range paths {
 		names = append(names, visible.Name(path))
 	}
-	a.Warn("secret keys and the recovery kit are left out of this and later backups: %s; holdfast doctor says whether an earlier snapshot has the kit",
+	a.WarnAs(messages.WarnLeftOut, "secret keys and the recovery kit are left out of this and later backups: %s; holdfast doctor says whether an earlier snapshot has the kit",
 		first(names, len(names)))
 }
 
@@ -54,7 +55,7 @@ func tellLateStalls(a *cli.App, r backuprun.Result) {
 		return
 	}
 	for _, path := range r.Notes.Stalled {
-		a.Warn("the mount at %s has stopped answering; files that were renamed there during the backup may be missing", cli.FileName(path))
+		a.WarnAs(messages.WarnUnread, "the mount at %s has stopped answering; files that were renamed there during the backup may be missing", cli.FileName(path))
 	}
 }
 

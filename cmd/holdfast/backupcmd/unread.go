@@ -36,14 +36,14 @@ func tellUnreadFile(a *cli.App, s snapshot.Stats, list []snapshot.Unread) error 
 		if a.JSON {
 			a.EmitErr(unreadMessageOf(u))
 		} else if !u.Attributes {
-			a.Warn("%s: %s", u.Path, u.Error)
+			a.WarnAs(messages.WarnUnread, "%s: %s", u.Path, u.Error)
 		}
 	}
 	if missing > named {
-		a.Warn("and %d more that could not be read", missing-named)
+		a.WarnAs(messages.WarnUnread, "and %d more that could not be read", missing-named)
 	}
 	if lacks != nil && !a.JSON {
-		a.Warn("%s saved without some extended attributes, such as %s: %s; the data is there", prose.Plural(int(s.Attributes), "file"), lacks.Path, lacks.Error)
+		a.WarnAs(messages.WarnUnread, "%s saved without some extended attributes, such as %s: %s; the data is there", prose.Plural(int(s.Attributes), "file"), lacks.Path, lacks.Error)
 	}
 	switch {
 	case missing > 0:
@@ -103,7 +103,7 @@ func unreadMessageOf(u snapshot.Unread) messages.Unread {
 func tellChanged(a *cli.App, s snapshot.Stats, changed []snapshot.Failure) {
 	for _, f := range changed {
 		if f.Err != nil {
-			a.Warn("%s: this database is saved as a plain file, and may be inconsistent: %v", cli.FileName(f.Path), f.Err)
+			a.WarnAs(messages.WarnInconsistent, "%s: this database is saved as a plain file, and may be inconsistent: %v", cli.FileName(f.Path), f.Err)
 		} else {
 			a.Say("%s: changed during the backup; it is saved as read, and may be inconsistent", cli.FileName(f.Path))
 		}
@@ -116,7 +116,7 @@ func tellChanged(a *cli.App, s snapshot.Stats, changed []snapshot.Failure) {
 // tellTorn warns of the repositories, embedded databases and maildirs that never rested. That is no failure.
 func tellTorn(a *cli.App, n archiver.Notes) {
 	if len(n.Torn) > 0 {
-		a.Warn("%s kept changing during the backup, and may be inconsistent; to save one moment, give --read-from a file system snapshot",
+		a.WarnAs(messages.WarnInconsistent, "%s kept changing during the backup, and may be inconsistent; to save one moment, give --read-from a file system snapshot",
 			first(snaps.PathTexts(n.Torn), len(n.Torn)+n.TornMore))
 	}
 }
@@ -128,6 +128,6 @@ func tellVanished(a *cli.App, s snapshot.Stats, n archiver.Notes) {
 		a.Say("%s removed during the backup, before being read%s", prose.Plural(int(s.Vanished), "item"), prose.Mark(len(names) > 0, ": "+first(names, int(s.Vanished))))
 	}
 	if n.NotListedAgain != nil {
-		a.Warn("files that were renamed during the backup may be missing, because its folders could not be listed again: %v", n.NotListedAgain)
+		a.WarnAs(messages.WarnLeftOut, "files that were renamed during the backup may be missing, because its folders could not be listed again: %v", n.NotListedAgain)
 	}
 }

@@ -33,7 +33,7 @@ func (r rewind) reopenCommand(p bucketpast.Plan) string {
 
 func (r rewind) printClosed(a *cli.App, p bucketpast.Plan, dry bool) {
 	if p.Exposed > 0 && dry && !r.Expose {
-		a.Warn("the bucket is more open than at that time, and %s would be too; close it first, or the rewind needs --allow-exposure",
+		a.WarnAs(messages.WarnRewindLimited, "the bucket is more open than at that time, and %s would be too; close it first, or the rewind needs --allow-exposure",
 			prose.Plural(int(p.Exposed), "object"))
 	}
 	c := r.closedAccess(p, dry)

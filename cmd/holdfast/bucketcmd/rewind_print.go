@@ -58,20 +58,20 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	}
 	r.printClosed(a, p, dry)
 	if !p.Complete {
-		a.Warn("writes from shortly before that time may be missing, since not all nodes have sent theirs%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
+		a.WarnAs(messages.WarnRewindLimited, "writes from shortly before that time may be missing, since not all nodes have sent theirs%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
 	}
 	if r.Undo != nil && !r.Reopen {
 		r.warnOfReach(a, p, left)
 	}
 	if p.Caveats.MayExpire {
-		a.Warn("the bucket's lifecycle rules count from the old dates, so they may delete the objects again")
+		a.WarnAs(messages.WarnRewindLimited, "the bucket's lifecycle rules count from the old dates, so they may delete the objects again")
 	}
 	if p.Unnamed > 0 {
-		a.Warn("--key passes over %s for which no access key is recorded", prose.Plural(int(p.Unnamed), "change"))
+		a.WarnAs(messages.WarnRewindLimited, "--key passes over %s for which no access key is recorded", prose.Plural(int(p.Unnamed), "change"))
 	}
 	switch locked := prose.Plural(int(p.Locked), "locked version"); {
 	case p.Locked > 0 && dry && !r.DropLocked:
-		a.Warn("it would remove or unlock %s, so the rewind needs --drop-locked", locked)
+		a.WarnAs(messages.WarnRewindLimited, "it would remove or unlock %s, so the rewind needs --drop-locked", locked)
 	case p.Locked > 0 && !dry && !a.JSON:
 		a.PrintHint("holds keep %s; to list them: holdfast bucket locked %s", locked, r.name)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/bucket/accesskeys"
 	"holdfast/bucket/changes"
 	"holdfast/bucket/table"
@@ -61,22 +62,22 @@ func presentKeys(a *cli.App) (all []table.Author) {
 // warnOfReach says where a choice of changes takes less than may have been meant.
 func (r rewind) warnOfReach(a *cli.App, p bucketpast.Plan, w leftWork) {
 	for _, key := range p.Reach.Idle {
-		a.Warn("--key %s matches no change of %s in that span", shell.Quote(key), r.target())
+		a.WarnAs(messages.WarnRewindLimited, "--key %s matches no change of %s in that span", shell.Quote(key), r.target())
 	}
 	if p.Blank && len(p.Reach.Idle) == 0 {
-		a.Warn("the choice matches no change of %s", r.target())
+		a.WarnAs(messages.WarnRewindLimited, "the choice matches no change of %s", r.target())
 	}
 	for _, text := range w.warnings {
-		a.Warn("%s", text)
+		a.WarnAs(messages.WarnRewindLimited, "%s", text)
 	}
 	wider := changes.Choice{Since: r.Undo.Since, Until: r.Undo.Until, Keys: slices.Concat(r.keys, w.keys)}
 	for _, name := range w.buckets {
 		where := prose.Mark(name == r.name, "other parts of ") + "bucket " + name
-		a.Warn("this leaves changes by that key in %s; to see them: holdfast bucket rewind %s%s --dry-run", where, name, spanFlags(wider))
+		a.WarnAs(messages.WarnRewindLimited, "this leaves changes by that key in %s; to see them: holdfast bucket rewind %s%s --dry-run", where, name, spanFlags(wider))
 	}
 	rulesLinger := p.Caveats.RulesUndone && p.Reach.Expired == 0 && !slices.Contains(r.keys, table.ByLifecycle)
 	if len(r.keys) > 0 && (rulesLinger || p.Reach.ExpiredLater > 0) {
-		a.Warn("that key has set lifecycle rules or tags; to bring back what the rules have deleted: %s",
+		a.WarnAs(messages.WarnRewindLimited, "that key has set lifecycle rules or tags; to bring back what the rules have deleted: %s",
 			r.command(" --since "+flagTime(r.Undo.Since)+" --key "+table.ByLifecycle))
 	}
 	if len(w.warnings) > 0 && !a.JSON {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -39,7 +40,7 @@ func (a *App) AskEnds(ctx context.Context, s *vault.Session) (tell func()) {
 func (a *App) tellEnds(ctx context.Context, s *vault.Session, ends []holders.End) {
 	ends = slices.DeleteFunc(ends, func(e holders.End) bool { return e.Kind == holders.EndGrant && e.Key != s.Replica.Device() })
 	for _, n := range health.NoticesOf(ends) {
-		a.Warn("%s", n.Line(s.Replica.Charter()))
+		a.WarnAs(messages.WarnEnding, "%s", n.Line(s.Replica.Charter()))
 	}
 	if a.Forward != nil && len(ends) > 0 {
 		a.Forward(ctx, s.Replica.Vault(), EndNews(ends, s.Replica.Charter(), s.Replica.Council().Now()))

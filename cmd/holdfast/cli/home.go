@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
@@ -166,7 +167,7 @@ func (a *App) SyncedWith(ctx context.Context, o local.Options) (*vault.Session, 
 // WarnOfMove tells a reader that jobs may have written to another vault.
 func (a *App) WarnOfMove(s *vault.Session) {
 	if m, found := oldvault.Unfinished(s.Replica.Home, s.Replica.Vault()); found {
-		a.Warn("a move is unfinished, so newer backups may be in vault %[1]s; to read them, add --vault %[1]s, as in: holdfast snapshots --vault %[1]s", m.NewName)
+		a.WarnAs(messages.WarnNewerVault, "a move is unfinished, so newer backups may be in vault %[1]s; to read them, add --vault %[1]s, as in: holdfast snapshots --vault %[1]s", m.NewName)
 	}
 }
 
@@ -177,14 +178,14 @@ func (a *App) WarnStanding(st poll.Standing) {
 		doubts = []string{a.NewestFound(st)}
 	}
 	for _, doubt := range doubts {
-		a.Warn("%s", doubt)
+		a.WarnAs(messages.WarnNewerBackups, "%s", doubt)
 	}
 	if st.Clock != 0 {
 		where := "ahead of"
 		if st.Clock < 0 {
 			where = "behind"
 		}
-		a.Warn("this machine's clock is %s %s %s; correct this machine's clock", prose.FormatSpan(st.Clock.Abs()), where,
+		a.WarnAs(messages.WarnClock, "this machine's clock is %s %s %s; correct this machine's clock", prose.FormatSpan(st.Clock.Abs()), where,
 			a.ErrTerms("those of the vault's operators; their time is used", "that of the store, whose time is used"))
 	}
 }

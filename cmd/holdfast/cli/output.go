@@ -99,9 +99,12 @@ func (a *App) Say(format string, args ...any) {
 }
 
 // Warn writes what a person should know although the command goes on.
-func (a *App) Warn(format string, args ...any) {
+func (a *App) Warn(format string, args ...any) { a.WarnAs("", format, args...) }
+
+// WarnAs is Warn with a kind, which a warning needs if the page can meet it in ordinary use.
+func (a *App) WarnAs(kind messages.WarningKind, format string, args ...any) {
 	if a.JSON {
-		a.EmitErr(messages.Warning{Message: a.complete(fmt.Sprintf(format, args...))})
+		a.EmitErr(messages.Warning{Kind: kind, Message: a.complete(fmt.Sprintf(format, args...))})
 		return
 	}
 	text := fmt.Sprintf(format, args...)

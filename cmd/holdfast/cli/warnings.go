@@ -3,6 +3,7 @@ package cli
 import (
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/store/seats"
 	"holdfast/vault"
 )
@@ -23,7 +24,7 @@ func (a *App) SayLaw(broken []string) {
 		if isAboutOwnDisk(line) { // its owner has chosen that, and status says what it means
 			continue
 		}
-		a.Warn("%s: the available operators allow no better spread, so the data would not survive its loss; add operators in other zones", line)
+		a.WarnAs(messages.WarnNarrowSpread, "%s: the available operators allow no better spread, so the data would not survive its loss; add operators in other zones", line)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
@@ -47,7 +48,7 @@ func (k *keeping) saveRoutes(ctx context.Context) error {
 		if !k.serve {
 			return exit.WithHint(fmt.Errorf("the test message failed: %w", err), exit.Failed, "nothing was changed; correct the route, and run the command again")
 		}
-		k.Warn("the test message failed: %v", err)
+		k.WarnAs(messages.WarnNotSent, "the test message failed: %v", err)
 	}
 	text, err := toml.Marshal(routesFile{routes})
 	if err != nil {

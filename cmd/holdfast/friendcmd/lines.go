@@ -29,7 +29,7 @@ func (k *keeping) printLine(ctx context.Context, s friend.Space, kind invitation
 	}
 	if k.JSON {
 		names := map[invitation.Kind]string{invitation.Keep: "pairing", invitation.KeepRead: "reading", invitation.KeepAddress: "address"}
-		k.Emit(messages.KeepLine{Name: s.Label(), Kind: names[kind], Line: line, Addresses: textsOf(found.Endpoints)})
+		k.Emit(messages.KeepLine{Name: s.Label(), Kind: names[kind], Line: line, Addresses: textsOf(found.Endpoints), Limit: limitOf(s, found)})
 	} else {
 		k.Printf("%s\n", line)
 	}
@@ -57,15 +57,28 @@ func (k *keeping) sayUse(s friend.Space, kind invitation.Kind) {
 	}
 }
 
-func (k *keeping) sayReach(s friend.Space, found reach.Found, c reach.Config) {
-	switch at := found.Endpoints[0]; {
+// limitOf is empty if the line has no limit, or if this machine calls its friend.
+func limitOf(s friend.Space, found reach.Found) messages.LineLimit {
+	switch {
 	case len(s.Calls) > 0:
 	case found.Scope == reach.Machine:
-		k.Say("only this machine can dial %s", at)
+		return messages.LimitMachine
 	case found.Scope == reach.Local:
+		return messages.LimitLocal
+	case reach.MayChange(found.Endpoints):
+		return messages.LimitMayChange
+	}
+	return ""
+}
+
+func (k *keeping) sayReach(s friend.Space, found reach.Found, c reach.Config) {
+	switch at := found.Endpoints[0]; limitOf(s, found) {
+	case messages.LimitMachine:
+		k.Say("only this machine can dial %s", at)
+	case messages.LimitLocal:
 		k.Say("%s can be dialled only from this network or its VPN%s", at, prose.Mark(found.Router != nil, ", and no router has forwarded the port"))
 		k.Say("for a friend elsewhere, forward TCP port %d and give --announce HOST:PORT; or holdfast offsite add will offer to be called", c.Listen.Port())
-	case reach.MayChange(found.Endpoints):
+	case messages.LimitMayChange:
 		k.Say("the line has the address %s, which can change at home; get a dynamic DNS name, as most routers offer, and then: %s", at, s.Command("--host-name NAME"))
 	}
 }

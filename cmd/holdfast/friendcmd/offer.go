@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
@@ -126,12 +127,12 @@ func (k *keeping) sayOffered(s friend.Space) error {
 	k.Say("%s has %s in %s", s.Label(), prose.FormatSize(s.Offer), s.Folder())
 	switch rest := s.Offer - held.Counted(); {
 	case rest < 0:
-		k.Warn("the copy already takes %s; it stays, but no more backups fit", prose.FormatSize(held.Counted()))
+		k.WarnAs(messages.WarnLittleRoom, "the copy already takes %s; it stays, but no more backups fit", prose.FormatSize(held.Counted()))
 	case rest > held.Room:
-		k.Warn("that disk has room for only %s more", prose.FormatSize(held.Room))
+		k.WarnAs(messages.WarnLittleRoom, "that disk has room for only %s more", prose.FormatSize(held.Room))
 	}
 	if mounts.IsVolatile(s.Dir) {
-		k.Warn("%s is in memory, so the copy is lost at each reboot", s.Dir)
+		k.WarnAs(messages.WarnVolatile, "%s is in memory, so the copy is lost at each reboot", s.Dir)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
@@ -105,7 +106,7 @@ func (k *keeping) install(ctx context.Context) error {
 	switch {
 	case err != nil || !lasting:
 	case f.Scheduler == timer.Cron && timer.CronIsOff(ctx):
-		k.Warn("cron does not run, so the service will not start after a reboot; then run: %s", startCommand)
+		k.WarnAs(messages.WarnNeedsLogin, "cron does not run, so the service will not start after a reboot; then run: %s", startCommand)
 	default:
 		k.Say("the service %s runs, and starts with the machine", own.Name)
 	}
@@ -215,6 +216,6 @@ func (k *keeping) warnIfStopped() {
 	if k.noService {
 		k.Say("nothing answers the owner until you run: holdfast offsite keep --serve")
 	} else {
-		k.Warn("the service does not run; to start it: %s", startCommand)
+		k.WarnAs(messages.WarnNotRunning, "the service does not run; to start it: %s", startCommand)
 	}
 }

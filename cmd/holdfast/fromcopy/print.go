@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
@@ -74,10 +75,10 @@ func (c *Copy) printListed() {
 	}
 	switch next := c.Successor; {
 	case next.IsUnfinished:
-		a.Warn("a newer vault began in this copy on %s, but its first upload has not finished; keep both kits, since this one may restore more",
+		a.WarnAs(messages.WarnNewerVault, "a newer vault began in this copy on %s, but its first upload has not finished; keep both kits, since this one may restore more",
 			typed.FormatTime(next.Began))
 	case !next.Began.IsZero():
-		a.Warn("this copy also holds a newer vault, which began on %s; if you have moved to it, give its kit", typed.FormatTime(next.Began))
+		a.WarnAs(messages.WarnNewerVault, "this copy also holds a newer vault, which began on %s; if you have moved to it, give its kit", typed.FormatTime(next.Began))
 	}
 }
 

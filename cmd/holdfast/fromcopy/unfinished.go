@@ -3,6 +3,7 @@ package fromcopy
 import (
 	"fmt"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/remedy"
@@ -42,14 +43,14 @@ func (u Unfinished) LacksNewest() bool { return len(u.Awaited) > 0 }
 // Print warns before anything long begins.
 func (u Unfinished) Print(a *cli.App, place string) {
 	if len(u.InDoubt) > 0 {
-		a.Warn("the newest backups may be missing: the note that says whether the first upload to this copy has finished is absent or damaged; " +
+		a.WarnAs(messages.WarnNewerBackups, "the newest backups may be missing: the note that says whether the first upload to this copy has finished is absent or damaged; "+
 			"an old copy can be complete without it")
 		nameEarlier(a, u.InDoubt)
 	}
 	if !u.LacksNewest() {
 		return
 	}
-	a.Warn("%v, so its newest backups are missing", firstupload.ErrUnfinished)
+	a.WarnAs(messages.WarnNewerBackups, "%v, so its newest backups are missing", firstupload.ErrUnfinished)
 	m := unfinishedMessage{Address: place, Earlier: nameEarlier(a, u.Earlier)}
 	if a.JSON {
 		a.Emit(m)

@@ -250,7 +250,7 @@ func (ch *jobChange) switchRoutes(ctx context.Context, old, next jobs.Job) (unto
 	untold = []string{}
 	for _, r := range unattended.RoutesOf(jobSetup(old)) {
 		if err := r.Send(ctx, unattended.RouteChange(vault, next.Name, routes)); err != nil {
-			ch.a.Warn("the earlier route was not told of the change: %v", err)
+			ch.a.WarnAs(messages.WarnNotSent, "the earlier route was not told of the change: %v", err)
 			untold = append(untold, r.Label)
 		}
 	}

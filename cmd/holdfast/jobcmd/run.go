@@ -210,6 +210,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 	defer shell.OutliveOutput()()
 	r.Describe, r.Warn = describeFailure(a), func(err error) { a.Warn("job %s: %v", s.Name, err) }
 	r.Now, r.DiskAdvice = a.Clock, findDiskAdvice(a)
+	r.ExitName = func(err error) string { return exit.Explain(err).Exit.Name }
 	r.Tell = func(ctx context.Context, s jobs.State) error {
 		if health.OnlyEmptied(s) {
 			_ = forwardNews(ctx, a, book, s) // a route that misses the loss gets the job's alarm

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/typed"
 	"holdfast/vault"
@@ -55,7 +56,7 @@ func followMove(ctx context.Context, a *cli.App, j jobs.Job) (release func(), _ 
 		return nil, nil
 	}
 	j.Override("vault", m.NewName, "the unfinished move")
-	a.Warn("job %s backs up into the new vault %s, because vault %s takes no backups; until the move is finished, a recovery needs both kits",
+	a.WarnAs(messages.WarnNewerVault, "job %s backs up into the new vault %s, because vault %s takes no backups; until the move is finished, a recovery needs both kits",
 		j.Name, m.NewName, m.Name)
 	return unlock, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -170,7 +171,7 @@ func tellUnrecorded(ctx context.Context, a *cli.App, j jobs.Job, failure error) 
 	s := jobs.State{Name: j.Name, Now: now, Setup: jobSetup(j), Runs: jobs.Runs{Started: now, Ended: now, Error: prose.OneLine(failure.Error())}}
 	for _, send := range sendersOf(ctx, s) {
 		if err := send(); err != nil {
-			a.Warn("send the alarm of job %s: %v", j.Name, err)
+			a.WarnAs(messages.WarnNotSent, "send the alarm of job %s: %v", j.Name, err)
 		}
 	}
 }
@@ -203,7 +204,7 @@ func knowsOfLoss(route string, s jobs.State) bool {
 func forwardFor(a *cli.App, j jobs.Job) func(context.Context, ident.CID, []news.News) {
 	return func(ctx context.Context, vault ident.CID, all []news.News) {
 		if err := watchcmd.ForwardEnds(ctx, a, j.Name, vault, unattended.RoutesOf(jobSetup(j)), all); err != nil {
-			a.Warn("job %s: send a warning: %v", j.Name, err)
+			a.WarnAs(messages.WarnNotSent, "job %s: send a warning: %v", j.Name, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
@@ -195,7 +196,7 @@ func recordTimer(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, f 
 func warnWithoutRoute(a *cli.App, all []jobs.Job) {
 	for _, j := range all {
 		if n := j.Notify(); n.Exec+n.Webhook+n.PingFailure+j.Value("notify.ping-success") == "" && len(n.Mail) == 0 {
-			a.Warn("job %s has no notify route: its failures show only in holdfast status and holdfast watch", j.Name)
+			a.WarnAs(messages.WarnNoRoute, "job %s has no notify route: its failures show only in holdfast status and holdfast watch", j.Name)
 		}
 	}
 }

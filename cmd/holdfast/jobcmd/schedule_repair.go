@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
@@ -36,7 +37,7 @@ func repairTimers(ctx context.Context, a *cli.App, dry bool) error {
 		printRepair(a, r, dry)
 	}
 	if slices.ContainsFunc(all, func(r unattended.Repair) bool { return r.Next != r.Program && nodehost.IsTemporary(r.Next) }) {
-		a.Warn("this program is in a temporary folder; install it, and repeat this command")
+		a.WarnAs(messages.WarnTemporaryProgram, "this program is in a temporary folder; install it, and repeat this command")
 	}
 	switch {
 	case failed != nil:

@@ -31,11 +31,11 @@ func printEntered(a *cli.App, kind string, e site.Entered, o *offerFlags) {
 	case e.Again:
 		a.Warn("the node exists, and goes on offering %s; to change that, set capacity in its node.toml", size)
 	default:
-		a.Warn("the disk of %s has no room for %s, so the node offers %s; to add a disk: holdfast node volume add PATH --size SIZE", o.dir, o.size, size)
+		a.WarnAs(messages.WarnLittleRoom, "the disk of %s has no room for %s, so the node offers %s; to add a disk: holdfast node volume add PATH --size SIZE", o.dir, o.size, size)
 	}
 	if e.Running != nil {
 		if advice := reachAdvice(*e.Running); advice != "" {
-			a.Warn("%s", advice)
+			a.WarnAs(messages.WarnNodeUnreached, "%s", advice)
 		}
 	}
 	if (site.Site{Dir: o.dir}).KeysState() != site.KeysCurrent {

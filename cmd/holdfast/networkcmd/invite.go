@@ -90,18 +90,18 @@ func printInvitation(a *cli.App, s site.Site, t participants.Terms, inv site.Inv
 	switch {
 	case warnOfStoreScope(a, s, inv.Scope):
 	case inv.Scope == site.Machine:
-		a.Warn("the invitation works only on this machine: the node listens on loopback; change listen in node.toml, restart the node, and invite again")
+		a.WarnAs(messages.WarnOnlyThisMachine, "the invitation works only on this machine: the node listens on loopback; change listen in node.toml, restart the node, and invite again")
 	case inv.Shut:
-		a.Warn("other nodes cannot reach this one, so the invitation will probably fail; run holdfast node doctor, or ask another operator to invite")
+		a.WarnAs(messages.WarnNodeUnreached, "other nodes cannot reach this one, so the invitation will probably fail; run holdfast node doctor, or ask another operator to invite")
 	case inv.Scope == site.Local:
-		a.Warn("the invitation works only in this local network or VPN: the node has no public address and no relay with one; " +
+		a.WarnAs(messages.WarnOnlyLocalNetwork, "the invitation works only in this local network or VPN: the node has no public address and no relay with one; "+
 			"for others, forward its port, set announce in node.toml, restart the node, and invite again")
 	}
 	if t.Merchant && t.Quota == 0 {
-		a.Warn("without --quota, this merchant may fill all nodes")
+		a.WarnAs(messages.WarnNoQuota, "without --quota, this merchant may fill all nodes")
 	}
 	for _, p := range inv.SameName {
-		a.Warn("%s takes part already%s; if its keys are lost, let the new one claim its vaults, and then run: holdfast network remove %s",
+		a.WarnAs(messages.WarnNameTaken, "%s takes part already%s; if its keys are lost, let the new one claim its vaults, and then run: holdfast network remove %s",
 			p.Name, prose.Mark(p.Operator, "; another server of it joins with --operator FILE, and a lost node comes back without an invitation by holdfast node resume --saved-keys FILE"), p.Fingerprint())
 	}
 	a.Say("send this line to %s alone; it works once, until %s, while this node runs", t.Name, typed.FormatTime(inv.Expires))

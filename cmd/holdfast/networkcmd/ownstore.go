@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -122,9 +123,9 @@ func warnOfStoreScope(a *cli.App, s site.Site, scope site.Scope) bool {
 	}
 	switch scope {
 	case site.Machine:
-		a.Warn("the invitation works only on this machine; connect it to a network, and invite again with --listen %s", ownstore.Everywhere)
+		a.WarnAs(messages.WarnOnlyThisMachine, "the invitation works only on this machine; connect it to a network, and invite again with --listen %s", ownstore.Everywhere)
 	case site.Local:
-		a.Warn("the invitation works only in this local network or VPN; for others, invite again with --router auto")
+		a.WarnAs(messages.WarnOnlyLocalNetwork, "the invitation works only in this local network or VPN; for others, invite again with --router auto")
 	}
 	return scope != site.Internet
 }

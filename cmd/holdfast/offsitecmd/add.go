@@ -250,7 +250,7 @@ func (a *adding) describe(ctx context.Context, c offsite.Config, t *offsite.Tria
 			"Renewing takes one request for each object each month.")
 	}
 	if r.SameDisk {
-		a.Warn("%s is on this machine's own disk, so it is lost with it", r.Address)
+		a.WarnAs(messages.WarnCopyNearby, "%s is on this machine's own disk, so it is lost with it", r.Address)
 	}
 	if err := checkLeftOut(c.Home, r.Address); err != nil {
 		a.Warn("%v", err)
@@ -302,7 +302,7 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	r, lines := t.Record, kitLines(t.Record)
 	renewed, err := keptkit.Find(c.Home, c.Profile.Vault).AddPlaces()
 	if err != nil {
-		a.Warn("the kit's files on this machine do not name the copy: %v", err)
+		a.WarnAs(messages.WarnKitOutdated, "the kit's files on this machine do not name the copy: %v", err)
 	}
 	newKey, newAddress := t.Changed()
 	if !t.Known || newAddress {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
@@ -29,10 +30,10 @@ func Update(ctx context.Context, a *cli.App, name string) (failed, stopped bool)
 		return false, stopped
 	}
 	if next := exit.PlanOf(err); next.Has(health.SeeBranch) {
-		a.Warn("the off-site copy %v; %s", err, next)
+		a.WarnAs(messages.WarnCopyBehind, "the off-site copy %v; %s", err, next)
 		return true, false
 	}
-	a.Warn("the off-site copy was not updated: %v", err)
+	a.WarnAs(messages.WarnCopyBehind, "the off-site copy was not updated: %v", err)
 	return true, false
 }
 

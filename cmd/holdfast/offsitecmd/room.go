@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
@@ -21,7 +22,7 @@ func (a *adding) describeRoom(need offsite.Need, space remote.SpaceState) {
 	a.paragraph(fmt.Sprintf("It takes about %s now%s. Replaced data stays there for months. A new start after a fire needs room for a second copy, "+
 		"so the offer should be three times the copy's size.", prose.FormatSize(need.AtFriend), free))
 	if destination.LacksRoomForSecond(need.AtFriend, space.Offer) {
-		a.Warn("the offer has too little room for two copies; %s", health.AskForOffer(destination.WithSecond(need.AtFriend)))
+		a.WarnAs(messages.WarnLittleRoom, "the offer has too little room for two copies; %s", health.AskForOffer(destination.WithSecond(need.AtFriend)))
 		a.toldOfHalf = true
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/progress"
@@ -275,6 +276,9 @@ func (r *running) tell(result offsite.Result, outcome string) {
 	switch {
 	case r.JSON:
 		r.Emit(runMessage{messageOf(result.Record, now), outcome, result.Sent, result.SentBytes, result.Renewed, result.Deleted, result.Sampled, result.Healed})
+		if outcome == "away" && !r.Automatic { // a disk that takes turns with another is away on most days
+			r.WarnAs(messages.WarnCopyBehind, "%s: %s", result.Record.Place(), awayText(result.Record, now))
+		}
 	case outcome == "away":
 		r.PrintFolded("  ", fmt.Sprintf("%s: %s", heading(r.App, result.Settings), awayText(result.Record, now)))
 	default:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -198,7 +199,7 @@ func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st po
 // SPEC: A recovery without a quorum warns that a newer vault may exist, and keeps its exit code.
 func warnWithoutQuorum(a *cli.App, c ledger.Charter, voters int) {
 	if voters < c.Quorum() && !situation.IsOneStore(c) {
-		a.Warn("this vault has no quorum and takes no backups, so a newer vault may exist; if a move was begun, recover the later backups with the new kit too")
+		a.WarnAs(messages.WarnNoQuorum, "this vault has no quorum and takes no backups, so a newer vault may exist; if a move was begun, recover the later backups with the new kit too")
 	}
 }
 

@@ -111,7 +111,7 @@ func (f *RestoreFlags) Using(ctx context.Context, a *cli.App, src restore.Source
 		return hosts, exit.WithHint(fmt.Errorf("--use-snapshot: %w", err), exit.Usage, "name another one; holdfast snapshots lists them")
 	}
 	for _, added := range restore.AddedSince(hosts, chosen) {
-		a.Warn("left out: %s, which only a later snapshot has whole; to get it, name that snapshot as %.8s:%s",
+		a.WarnAs(messages.WarnNotRestored, "left out: %s, which only a later snapshot has whole; to get it, name that snapshot as %.8s:%s",
 			cli.FileName(added.Path), added.Snapshot.ID(), cli.FileName(added.Path))
 	}
 	return chosen, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
@@ -33,10 +34,10 @@ func PrintFailures(a *cli.App, sum restorer.Summary) {
 			a.EmitErr(failureMessage{Error: failureCause{f.Err.Error()}, During: "restore", Item: path.Text, Path: path, damage: damageOf(f.Err)})
 			continue
 		}
-		a.Warn("%s: %s%v", f.Path, gapsText(f.Err), f.Err)
+		a.WarnAs(messages.WarnNotRestored, "%s: %s%v", f.Path, gapsText(f.Err), f.Err)
 	}
 	if more := sum.Failed - int64(len(sum.Failures)); more > 0 {
-		a.Warn("and %d more that could not be restored", more)
+		a.WarnAs(messages.WarnNotRestored, "and %d more that could not be restored", more)
 	}
 	if sum.Undeleted > 0 {
 		a.Warn("not deleted, because not everything was restored: %s that the snapshot does not have", prose.Plural(int(sum.Undeleted), "item"))
@@ -51,23 +52,23 @@ func PrintFailures(a *cli.App, sum restorer.Summary) {
 		a.Say("left the files of the running system as they are: %s", strings.Join(sum.Runtime, ", "))
 	}
 	for _, f := range sum.Renames {
-		a.Warn("%s: restored as %s: %v", f.Path, f.Name, f.Err)
+		a.WarnAs(messages.WarnAltered, "%s: restored as %s: %v", f.Path, f.Name, f.Err)
 	}
 	if more := sum.Renamed - int64(len(sum.Renames)); more > 0 {
-		a.Warn("and %d more that were restored under another name", more)
+		a.WarnAs(messages.WarnAltered, "and %d more that were restored under another name", more)
 	}
 	for _, path := range sum.Aside {
 		a.Warn("%s: the old database's journal was moved here, because it would damage the restored one", cli.FileName(path))
 	}
 	for _, path := range sum.Changed {
-		a.Warn("%s: it was in use during the backup, and may be inconsistent", cli.FileName(path))
+		a.WarnAs(messages.WarnInconsistent, "%s: it was in use during the backup, and may be inconsistent", cli.FileName(path))
 	}
 	tellMixed(a, sum.Mixed)
 	for _, u := range sum.Unset {
-		a.Warn("%s of %s could not be set, for example of %s: %v; the data is there", u.What, prose.Plural(int(u.Count), "item"), u.Path, u.Err)
+		a.WarnAs(messages.WarnAltered, "%s of %s could not be set, for example of %s: %v; the data is there", u.What, prose.Plural(int(u.Count), "item"), u.Path, u.Err)
 	}
 	if len(sum.Unknown) > 0 {
-		a.Warn("not known by name on this machine, and restored by number: %s", strings.Join(sum.Unknown, ", "))
+		a.WarnAs(messages.WarnAltered, "not known by name on this machine, and restored by number: %s", strings.Join(sum.Unknown, ", "))
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/internal/system/diskspace"
@@ -31,7 +32,7 @@ func (n neededRoom) warn(a *cli.App) {
 	}
 	for _, folder := range slices.Sorted(maps.Keys(total)) {
 		if free := diskspace.Free(folder); total[folder] > free {
-			a.Warn("the target is too small: the restore needs about %s on the disk of %s, which has %s free",
+			a.WarnAs(messages.WarnLittleRoom, "the target is too small: the restore needs about %s on the disk of %s, which has %s free",
 				prose.FormatSize(total[folder]), cli.FileName(folder), prose.FormatSize(free))
 		}
 	}

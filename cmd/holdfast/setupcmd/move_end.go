@@ -28,7 +28,7 @@ func (m *mover) showLost(i move.Item) {
 		m.session.Emit(moveLostMessage{i.Kind, i.Name, prose.OneLine(i.Err.Error())})
 		return
 	}
-	m.session.Warn("%s %s is not carried: %v", i.Kind.Singular(), i.Name, i.Err)
+	m.session.WarnAs(messages.WarnNotCarried, "%s %s is not carried: %v", i.Kind.Singular(), i.Name, i.Err)
 }
 
 // hintsAbout keeps hints from naming the vault where commands find it anyway.

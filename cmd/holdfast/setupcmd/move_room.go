@@ -58,7 +58,7 @@ func (m *mover) countRoom(s move.Survey) error {
 		return fmt.Errorf("no vault was created: %w", move.NoRoomTodayError{Room: room, Needs: s.Today})
 	}
 	if room.Lacks(s.Everything) > 0 {
-		m.session.Warn("the history needs about %s, and there is room for %s; the move will list what does not fit, and ask before it leaves that behind",
+		m.session.WarnAs(messages.WarnLittleRoom, "the history needs about %s, and there is room for %s; the move will list what does not fit, and ask before it leaves that behind",
 			prose.FormatSize(s.Everything), prose.FormatSize(room.Free))
 	} else if m.session.timers.Dry {
 		m.session.say("The data needs about %s, and there is room for %s.", prose.FormatSize(s.Everything), prose.FormatSize(room.Free))

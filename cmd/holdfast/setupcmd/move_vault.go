@@ -220,7 +220,7 @@ func (m *mover) announceKit(ctx context.Context) error {
 	}
 	m.announced = true
 	if err := m.plan.Written.WritePapers(m.plan.Pages, m.plan.Charter); err != nil {
-		m.session.Warn("a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
+		m.session.WarnAs(messages.WarnKitOutdated, "a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
 	}
 	people := m.plan.People
 	if m.plan.Start != setup.StartNew {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/app/site"
 	"holdfast/cmd/holdfast/cli"
@@ -97,7 +98,7 @@ func (s *session) showOperators() {
 	}
 	for _, op := range s.plan.Offer.Operators {
 		if op.Obstacle != "" {
-			s.Warn("%s (%s) is left out: %s", visible.Name(op.Name), op.Key.Short(), whyNot(op.Obstacle))
+			s.WarnAs(messages.WarnOperatorLeftOut, "%s (%s) is left out: %s", visible.Name(op.Name), op.Key.Short(), whyNot(op.Obstacle))
 		}
 	}
 }

@@ -86,7 +86,7 @@ func (s *installer) conclude(err error) error {
 	if s.session.JSON {
 		s.session.Emit(messages.SetupEnd{
 			Name: s.plan.Name, Vault: s.plan.ID.String(), Complete: err == nil, Saved: s.session.saved, Config: s.plan.Draft.File,
-			Jobs: prose.ListOf(s.plan.JobNames), Todo: append([]messages.Todo{}, s.session.left...),
+			Jobs: prose.ListOf(s.plan.JobNames), Todo: append([]messages.Todo{}, s.session.left...), Open: openTodo(s.session.left),
 		})
 		return err
 	}
@@ -95,10 +95,7 @@ func (s *installer) conclude(err error) error {
 	} else {
 		s.session.line("")
 	}
-	isOpen := func(t messages.Todo) bool {
-		return t.Kind == todoNotResumed || t.Kind == todoNoJob || t.Kind == todoSuddenLoss || t.Kind == todoUnfinished
-	}
-	if err == nil && !slices.ContainsFunc(s.session.left, isOpen) {
+	if err == nil && openTodo(s.session.left) == "" {
 		s.session.say("Setup is complete. To check on your backups: holdfast status")
 	} else {
 		s.session.say("Setup is NOT complete.")
@@ -112,6 +109,16 @@ func (s *installer) conclude(err error) error {
 	}
 	s.session.showTodo(s.session.left)
 	return err
+}
+
+// openTodo returns the kind of the gravest todo that leaves a set-up incomplete; empty if there is none.
+func openTodo(all []messages.Todo) string {
+	for _, kind := range []string{todoSuddenLoss, todoNoJob, todoNotResumed, todoUnfinished} {
+		if slices.ContainsFunc(all, func(t messages.Todo) bool { return t.Kind == kind }) {
+			return kind
+		}
+	}
+	return ""
 }
 
 func (s *session) showTodo(all []messages.Todo) {

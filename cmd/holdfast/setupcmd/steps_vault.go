@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/vaultcmd"
@@ -44,7 +45,7 @@ func (s *session) createOptions() vault.CreateOptions {
 	c.Confirm = func(p vault.Plan) error { // an operator may have gone while the questions were open
 		for _, u := range p.LeftOut {
 			s.plan.Chosen = slices.DeleteFunc(s.plan.Chosen, func(op setup.Operator) bool { return op.Key == u.Operator })
-			s.Warn("%s is left out after all: %s", u.Who(), whyNot(u.Why))
+			s.WarnAs(messages.WarnOperatorLeftOut, "%s is left out after all: %s", u.Who(), whyNot(u.Why))
 		}
 		s.SayLaw(p.Law)
 		return s.refused(s.plan.CheckEnough())
@@ -99,7 +100,7 @@ func (s *session) kitStep() {
 	}
 	if s.plan.Written.Kit != nil && (s.plan.Start != setup.StartExisting || len(s.plan.Draft.Jobs) == 0) {
 		if err := s.plan.Written.WritePapers(s.plan.Pages, s.plan.Charter); err != nil {
-			s.Warn("a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
+			s.WarnAs(messages.WarnKitOutdated, "a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
 		}
 		s.announcePapers(stateDone, "The kit is written.")
 	} else if len(s.papersLeft()) > 0 {

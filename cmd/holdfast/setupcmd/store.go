@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
@@ -81,7 +82,7 @@ func (s *session) serviceStep(ctx context.Context) {
 	if !s.plan.NoSchedule {
 		lasting, err := thisstore.InstallService(ctx, s.App, s.timers)
 		if err != nil {
-			s.Warn("the store has no service: %v", err)
+			s.WarnAs(messages.WarnNotRunning, "the store has no service: %v", err)
 		}
 		if lasting {
 			s.step("store", st, "The store is ready. A service runs it, also after a reboot.")

@@ -32,11 +32,11 @@ func (s *session) showStore(context.Context) error {
 	s.showDisks()
 	for _, f := range s.plan.Own.Folders {
 		if mounts.IsVolatile(f.Path) {
-			s.Warn("%s is in memory or inside a container, so the data will not last; use a disk or a volume", f.Path)
+			s.WarnAs(messages.WarnVolatile, "%s is in memory or inside a container, so the data will not last; use a disk or a volume", f.Path)
 		}
 	}
 	if home := cli.Absolute(s.plan.Home.Dir); mounts.IsVolatile(home) {
-		s.Warn("the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
+		s.WarnAs(messages.WarnVolatile, "the keys and the kit in %s will not last, and nothing else opens the data; copy the kit now, and set %s to a folder on a disk or a volume", home, cli.EnvHome)
 	}
 	if len(s.plan.People) == 0 && !s.brief {
 		s.say("To survive the loss of this machine, add an off-site copy later, or move the vault into a network.")

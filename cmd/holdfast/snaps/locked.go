@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/bucket"
 	"holdfast/bucket/locked"
 	"holdfast/cmd/holdfast/cli"
@@ -43,10 +44,10 @@ func TellVersions(a *cli.App, n buckettree.Versions) {
 		a.Say("the folder %s gets the versions that are not current: %d", buckettree.VersionsFolder, n.Added)
 	}
 	if n.LockedLeftOut > 0 {
-		a.Warn("left out: %s that a client sees only by ID, or not at all; add --versions locked", datakind.LockedVersions.Count(n.LockedLeftOut))
+		a.WarnAs(messages.WarnNotRestored, "left out: %s that a client sees only by ID, or not at all; add --versions locked", datakind.LockedVersions.Count(n.LockedLeftOut))
 	}
 	if older := n.LeftOut - n.LockedLeftOut; older > 0 && a.JSON {
-		a.Warn("left out: %s; add --versions all", prose.Plural(int(older), "older version"))
+		a.WarnAs(messages.WarnNotRestored, "left out: %s; add --versions all", prose.Plural(int(older), "older version"))
 	} else if older > 0 {
 		a.Say("left out: %s; add --versions all", prose.Plural(int(older), "older version"))
 	}

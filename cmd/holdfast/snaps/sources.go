@@ -3,6 +3,7 @@ package snaps
 import (
 	"context"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/vault/catalog"
 )
@@ -16,7 +17,7 @@ type sourceLister interface {
 func Sources(ctx context.Context, a *cli.App, s sourceLister) ([]catalog.Source, bool) {
 	all, err := s.Sources(ctx)
 	if err != nil {
-		a.Warn("cannot check when each source was last backed up: %v", err)
+		a.WarnAs(messages.WarnUnchecked, "cannot check when each source was last backed up: %v", err)
 		return nil, false
 	}
 	return all, true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/app/space"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/announce"
@@ -109,7 +110,7 @@ func printStatus(ctx context.Context, a *cli.App, s *vault.Session, v statusView
 	}
 	for _, p := range health.Parts() {
 		if err := v.Unchecked[p]; err != nil && (p != health.PartRequests || v.Standing.Enough() == nil) { // Sync has warned of that
-			a.Warn("cannot check %s: %v", p.Text(), err)
+			a.WarnAs(messages.WarnUnchecked, "cannot check %s: %v", p.Text(), err)
 		}
 	}
 	switch {

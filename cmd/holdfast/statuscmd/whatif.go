@@ -255,25 +255,24 @@ func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy
 		backups = choice.Of(backups, "backups would stop until the disk is replaced")
 	}
 	f := st.Findings(standing)
-	switch f.Verdict() {
-	case status.VerdictLost:
+	switch health.FateOf(loss, f) {
+	case health.FateSnapshotsLost, health.FateObjectsLost:
 		return "not safe: " + whatIsLost(loss) + " would be lost; next: " + againstLoss(st, copies, "spread new backups over more operators")
-	case status.VerdictWrong:
+	case health.FateUnusable:
 		c, _ := health.OfBuckets(st.Buckets)
 		return "not safe: " + c.String()
-	case status.VerdictCutOff:
+	case health.FateCutOff:
 		return "not safe: no data would be lost, but some would be out of reach until its nodes find another relay; " + backups
-	case status.VerdictDoubtful:
+	case health.FateDoubtful:
 		return "not safe: some data might be lost; next: holdfast check --read-data"
-	}
-	switch {
-	case st.InTrash():
+	case health.FateInTrash:
 		return "not safe: every snapshot is in the trash, which whatif does not examine; next: holdfast status"
-	case health.DoubtsBuckets(f):
-		return "not known: " + f.Doubt.Error() + "; everything else would survive; " + backups
-	case f.Doubt != nil:
+	case health.FateUnsure:
+		if health.DoubtsBuckets(f) {
+			return "not known: " + f.Doubt.Error() + "; everything else would survive; " + backups
+		}
 		return "not known: newer snapshots may exist; what is known would survive; " + backups
-	case st.Report.Segments == 0 || len(st.Deleted) > 0:
+	case health.FateNothing:
 		return "there is nothing to lose; " + backups
 	}
 	if st.Places != nil && st.Places.NeedsKitCopy {

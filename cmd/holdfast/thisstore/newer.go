@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
@@ -43,7 +44,7 @@ func WarnOfNewerIn(a *cli.App, volumes []string, vault ident.CID) {
 		}
 	}
 	if newest.Owner != own.Owner {
-		a.Warn("these disks hold a newer vault, made on %s; if this one was moved there, your later backups need the newer kit, which names vault %s",
+		a.WarnAs(messages.WarnNewerVault, "these disks hold a newer vault, made on %s; if this one was moved there, your later backups need the newer kit, which names vault %s",
 			ledger.Time(newest.Created).Local().Format(time.DateOnly), newest.ID())
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/system/shell"
@@ -45,7 +46,7 @@ func FollowStored(ctx context.Context, a *cli.App) {
 				continue
 			}
 			if err := follow(ctx, a, h, name); err != nil {
-				a.Warn("the off-site copy is behind: %s; to update it: holdfast offsite run%s", err.Error(), vaultFlag(h, name))
+				a.WarnAs(messages.WarnCopyBehind, "the off-site copy is behind: %s; to update it: holdfast offsite run%s", err.Error(), vaultFlag(h, name))
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/timer"
@@ -85,10 +86,10 @@ func (f Flags) WarnLogout(ctx context.Context, a *cli.App, what string) {
 	switch {
 	case f.User && f.Scheduler == timer.Systemd && (f.Lingers || timer.Lingers(ctx)):
 	case f.User && f.Scheduler == timer.Systemd && timer.UserSystemdIsOff(ctx):
-		a.Warn("the %s does not start until an administrator runs: %s", what, timer.LingerCommand())
+		a.WarnAs(messages.WarnNeedsLogin, "the %s does not start until an administrator runs: %s", what, timer.LingerCommand())
 	case f.User && f.Scheduler == timer.Systemd:
-		a.Warn("the %s stops when you log out, unless lingering is on; to turn it on: loginctl enable-linger", what)
+		a.WarnAs(messages.WarnNeedsLogin, "the %s stops when you log out, unless lingering is on; to turn it on: loginctl enable-linger", what)
 	case f.User && (f.Scheduler == timer.Launchd || f.Scheduler == timer.Windows):
-		a.Warn("the %s runs only while you are logged in; an administrator can install it with --user=false", what)
+		a.WarnAs(messages.WarnNeedsLogin, "the %s runs only while you are logged in; an administrator can install it with --user=false", what)
 	}
 }

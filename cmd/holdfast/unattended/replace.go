@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/timer"
@@ -97,7 +98,7 @@ func (r *replacement) install(ctx context.Context, program []byte) error {
 		}
 	}
 	if s.source != "" {
-		r.a.Warn("%s is in a temporary folder, so the service runs a copy of it; to upgrade, run %s with the new program", s.source, s.install)
+		r.a.WarnAs(messages.WarnTemporaryProgram, "%s is in a temporary folder, so the service runs a copy of it; to upgrade, run %s with the new program", s.source, s.install)
 	}
 	r.installed = true
 	err := r.with.InstallService(ctx, s.Service)
@@ -127,7 +128,7 @@ func (r *replacement) undo(ctx context.Context) {
 		err = errors.Join(err, old.Restore(ctx))
 	}
 	if err != nil {
-		r.a.Warn("the earlier service could not be started again, so nothing runs until this command succeeds: %v", err)
+		r.a.WarnAs(messages.WarnNotRunning, "the earlier service could not be started again, so nothing runs until this command succeeds: %v", err)
 		return
 	}
 	r.a.Warn("the earlier service stays installed, and has been started again")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
@@ -145,8 +146,8 @@ func SendTest(ctx context.Context, a *cli.App, routes []notify.Route, m notify.M
 func TestInstalled(ctx context.Context, a *cli.App, routes []notify.Route, m notify.Message, again string) {
 	for i, r := range routes {
 		if err := SendTest(ctx, a, routes[i:i+1], m); err != nil {
-			a.Warn("the test message FAILED: %v", err)
-			a.Warn("the timer is installed, but no alarm arrives by %s; fix that, then: %s", r.Label, again)
+			a.WarnAs(messages.WarnNotSent, "the test message FAILED: %v", err)
+			a.WarnAs(messages.WarnNotSent, "the timer is installed, but no alarm arrives by %s; fix that, then: %s", r.Label, again)
 		}
 	}
 }

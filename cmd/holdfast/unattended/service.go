@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/system/linkguard"
@@ -55,7 +56,7 @@ func (f Flags) PrintService(a *cli.App, s Service) error {
 		err = f.PrintFiles(a, s.Name, files)
 	}
 	if err == nil && s.source != "" {
-		a.Warn("%s is in a temporary folder, so the service would run a copy of it", s.source)
+		a.WarnAs(messages.WarnTemporaryProgram, "%s is in a temporary folder, so the service would run a copy of it", s.source)
 	}
 	return err
 }

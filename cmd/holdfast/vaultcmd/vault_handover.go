@@ -63,7 +63,7 @@ func renewKit(a *cli.App, s *vault.Session, kitFile string, addresses []string) 
 	}
 	renewed, err := keptkit.Renew(files, s.Replica.Charter(), addresses)
 	if err != nil {
-		a.Warn("a file of the kit keeps the old addresses: %v; for a new page: holdfast vault paper --phrase-file KIT --page FILE", err)
+		a.WarnAs(messages.WarnKitOutdated, "a file of the kit keeps the old addresses: %v; for a new page: holdfast vault paper --phrase-file KIT --page FILE", err)
 	}
 	return renewed
 }

@@ -9,7 +9,7 @@ import (
 // ShowLeftOut names the operators that a new vault cannot use, each with the reason.
 func ShowLeftOut(a *cli.App, all []holders.Unusable) {
 	for _, u := range all {
-		a.Warn("%s is left out: %s", u.Who(), u.Why.Text())
+		a.WarnAs(messages.WarnOperatorLeftOut, "%s is left out: %s", u.Who(), u.Why.Text())
 	}
 }
 

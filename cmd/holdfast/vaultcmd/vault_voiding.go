@@ -41,7 +41,7 @@ func (v *voiding) ReviewVoiding(ctx context.Context, open []requests.Case) (aske
 		if wanted := newstext.Wanted(k, v.session.Replica.Charter()); len(wanted) > 0 {
 			subject += ": " + prose.Cut(strings.Join(wanted, ", "), 160)
 		}
-		v.app.Warn("this voids request %.8s (%s); its approvals and waiting time are lost; to ask again, %s", k.ID(), subject, charters.AskAgain(k))
+		v.app.WarnAs(messages.WarnRequestVoided, "this voids request %.8s (%s); its approvals and waiting time are lost; to ask again, %s", k.ID(), subject, charters.AskAgain(k))
 		v.told = append(v.told, messages.Voided{Request: k.ID(), Kind: k.Request.Kind, Subject: subject, Approvals: len(k.Approvals), Again: charters.AskAgain(k)})
 	}
 	if !v.asks {
