@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"maps"
 	"net/url"
 	"slices"
@@ -51,6 +52,19 @@ func (o *order) vaultName() string {
 // run runs a command in the order's vault. Typed text must be the value of a flag, or stand after "--".
 func (o *order) run(args ...string) (transcript, error) {
 	return o.converseIn(o.vaultName(), o.task, "", args)
+}
+
+// runFor runs a command whose exit code is its whole verdict, and has the words for its success.
+func (o *order) runFor(done, next phrase, args ...string) (report, error) {
+	if heard, err := o.run(args...); err != nil {
+		return o.failed(heard, err)
+	}
+	return succeed(done, next)
+}
+
+// runs is the work of an action that only runs such a command.
+func runs(done string, args ...string) func(context.Context, *order) (report, error) {
+	return func(_ context.Context, o *order) (report, error) { return o.runFor(say(done), phrase{}, args...) }
 }
 
 // runWithKit gives the command the kit on its standard input.

@@ -89,7 +89,7 @@ func TestEachActionRunsItsCommand(t *testing.T) {
 	const v = "vault/shop/do/"
 	for _, c := range []struct{ page, form, preview, result, command string }{
 		{"do/create?", "network=High+Street&name=--yes&offer=5", "", "is created", "network create --dir=DIR --offer=5GB --name=--yes -- high-street"},
-		{"do/invite?", "name=-x&role=operator&quota=50", "", "only in this local network", "network invite --dir=DIR -- -x"},
+		{"do/invite?", "name=-x&role=operator&quota=50", "", "hfinv1abc", "network invite --dir=DIR -- -x"},
 		{"do/host-name?", "host-name=shop.example", "", "shop.example", "node hostname --dir=DIR -- shop.example"},
 		{"do/address?", "ip=192.0.2.7", "", "hfinv1xyz", "node address --dir=DIR -- 192.0.2.7"},
 		{"do/leave?", "", "", "is leaving", "node leave --no-wait --dir=DIR"},
@@ -168,6 +168,14 @@ func TestTooFewGuardiansLeadToAMove(t *testing.T) {
 	body := m.step("vault/shop/do/replace-guardian?run=1", url.Values{"old": {"Anna"}, "name": {"Dora"}}, "Too few guardians")
 	if !strings.Contains(body, "do/move") || !strings.Contains(body, "hfinv1") {
 		t.Error(body)
+	}
+}
+
+func TestOneFirstGuardianIsRefusedBeforeTheKitIsAskedFor(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, empty()).serve()
+	got, err := previewAppointment(t.Context(), &order{Server: m.Server, Vault: m.vault("shop"), Values: url.Values{"new": {"Anna"}}})
+	if err != nil || got.Text.Key != "appoint_both" || !got.IsRefusal() {
+		t.Errorf("%+v, %v", got, err)
 	}
 }
 

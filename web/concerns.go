@@ -1,15 +1,19 @@
 package web
 
 import (
+	"cmp"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"holdfast/health"
 	"holdfast/health/lossalarm"
+	"holdfast/internal/language"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/follow"
+	"holdfast/vault/jobs"
 	"holdfast/web/overview"
 )
 
@@ -18,20 +22,17 @@ func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []co
 	all := slices.DeleteFunc(slices.Clone(f.Concerns), func(c overview.Concern) bool {
 		return slices.Contains(health.VerdictKinds(), c.Kind) || slices.Contains(health.JobKinds(), c.Kind)
 	})
-	recorded := s.recordedJobs(v)
-	if health.Has(f.Concerns, lossalarm.SuddenLoss) && !health.Has(f.Concerns, health.JobFailed) {
-		recorded = slices.DeleteFunc(recorded, health.OnlyEmptied)
-	}
+	recorded := slices.DeleteFunc(s.recordedJobs(v), func(j jobs.State) bool {
+		return slices.Contains(f.ExplainedJobs, j.Name) && health.OnlyEmptied(j)
+	})
 	for _, c := range health.Page.Select(append(all, health.OfJobs(recorded)...)) {
-		rows := rowsOf(v, f, c)
-		if rows == nil {
-			rows = s.placeRowsOf(v, f, c)
-		}
-		if rows == nil {
-			rows = offsiteRowsOf(v, f, c)
-		}
-		if rows == nil {
-			rows = spaceRowsOf(f, c)
+		var rows []concern
+		for _, words := range []func(*vaultState, overview.Facts, overview.Concern) []concern{
+			rowsOf, s.placeRowsOf, offsiteRowsOf, spaceRowsOf, s.plainRowsOf,
+		} {
+			if rows == nil {
+				rows = words(v, f, c)
+			}
 		}
 		for i, row := range rows {
 			rows[i] = withStepsOf(v, f, row, c)
@@ -66,7 +67,7 @@ func toneOf(c overview.Concern) tone {
 	return still
 }
 
-// rowsOf words a concern in the reader's language; nil if the page has no words for it.
+// rowsOf words a concern that needs more than one sentence for its kind; nil for any other.
 func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern) {
 	switch c.Kind {
 	case health.RequestOpen, health.DeletionUnread:
@@ -82,13 +83,8 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 			d := f.Drills[i]
 			return []concern{{watch, say("drill_alarm", "device", d.Device, "state", drillMark(d).Word), say("next_drill"), "", nil}}
 		}
-	case health.JobFailed, health.JobMissed, health.JobUnknown:
-		text := say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key)
-		return []concern{{watch, text, say("next_job"), v.url + "/jobs", nil}}
 	case health.KeepRulesStuck:
 		return []concern{withPlan(v, concern{Tone: toneOf(c), Text: say("job_rules_stuck", "job", c.Key)}, c.Plan())}
-	case health.LongPastOff:
-		return []concern{{still, say("past_off"), say("past_off_next", "command", c.Next), "", nil}}
 	case health.BucketsAlarm:
 		if f.Buckets != nil {
 			return []concern{bucketRow(v, f)}
@@ -101,67 +97,53 @@ func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern
 		if !f.Verdict.Safe() { // the verdict names them
 			return []concern{}
 		}
-		return []concern{{Tone: toneOf(c), Text: say("some_" + string(c.Kind)), Next: say("next_status")}}
 	case health.MarginLow:
 		return []concern{marginRow(f, c)}
-	default:
-		return plainRowsOf(f, c)
 	}
 	return rows
 }
 
-// plainRowsOf words the concerns that lead to no page or action; nil for any other.
-func plainRowsOf(f overview.Facts, c overview.Concern) []concern {
+// plainRowsOf words a concern with the keys concern_KIND and concern_KIND_next; nil if its kind has no such sentence.
+func (s *Server) plainRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
+	key, english := "concern_"+string(c.Kind), s.voices[language.English].Text
+	if english[key] == "" {
+		return nil
+	}
+	values := valuesOf(f, c)
+	row := concern{Tone: toneOf(c), Text: say(key, values...), Next: say("next_status")}
+	if english[key+"_next"] != "" {
+		row.Next = say(key+"_next", values...)
+	}
 	switch c.Kind {
-	case health.ReplacementsSpent:
-		return []concern{{Tone: still, Text: say("replacements_spent"), Next: say("next_status")}}
-	case health.VotedTwice, health.SignedTwice:
-		return []concern{{toneOf(c), say("signed_twice"), say("next_status"), "", nil}}
-	case health.RunsOut:
-		return []concern{{watch, say("ending", "names", f.Ending), say("next_status"), "", nil}}
-	case health.Eviction:
-		return []concern{{watch, say("evicting", "names", f.Evicting), say("next_status"), "", nil}}
-	case health.OldVaultEviction, health.OldVaultMargin:
-		return []concern{oldVaultRow(c)}
-	case health.HistoryWithheld:
-		return []concern{{watch, say("history_withheld"), say("next_status"), "", nil}}
-	case health.WeakRelays:
-		return []concern{{still, say("weak_relays", "relayed", f.Relayed, "relays", f.Relays), say("next_relay"), "", nil}}
-	case health.SoleEntrance:
-		return []concern{{still, say("sole_entrance", "name", f.Entrance), say("next_host_name"), "", nil}}
+	case health.JobFailed, health.JobMissed, health.JobUnknown:
+		row.Tone, row.Next, row.URL = watch, say("next_job"), v.tabURL("jobs")
+	case health.GrowthWaits:
+		row.Buttons = []link{v.button("add-guardian"), v.button("move")}
+	case health.MoveUnfinished:
+		row.Buttons = []link{v.button("move")}
+	}
+	return []concern{row}
+}
+
+// valuesOf returns what such sentences can name. A key of two parts is a name, a slash and the rest.
+func valuesOf(f overview.Facts, c overview.Concern) []any {
+	name, rest, _ := strings.Cut(c.Key, "/")
+	names := map[overview.ConcernKind][]string{
+		health.RunsOut: f.Ending, health.Eviction: f.Evicting, health.WeakRelays: f.Relayed, health.SoleEntrance: {f.Entrance},
+		health.SeatMoving: f.Handover.Moving, health.SeatSpare: f.Handover.Spare,
+	}[c.Kind]
+	command := c.Next
+	switch c.Kind {
 	case health.DumpMissing:
-		job, folder, _ := strings.Cut(c.Key, "/")
-		dismiss := "holdfast config change " + job + " --without-dump " + shell.Quote(folder)
-		return []concern{{still, say("dump_missing", "folder", folder), say("next_dump", "command", dismiss), "", nil}}
-	case health.NotResumed, health.NotScheduled:
-		return []concern{resumeRow(f, c)}
-	case health.ZoneNeeded:
-		return []concern{{still, say("zone_needed", "names", c.Key), say("next_status"), "", nil}}
-	case health.KitOutdated:
-		return []concern{{still, say("kit_outdated"), say("kit_outdated_next"), "", nil}}
-	case health.NarrowSpread:
-		return []concern{{still, say("narrow_spread"), say("next_status"), "", nil}}
+		command = "holdfast config change " + name + " --without-dump " + shell.Quote(rest)
+	case health.NotScheduled:
+		command = health.HintSchedule(f.Idle, c.Key)
+	case health.MovedOut:
+		name = filepath.Base(c.Key)
+	case health.SeatSpare:
+		name = cmp.Or(names...)
 	}
-	return nil
-}
-
-// oldVaultRow words a danger to the history that a move has left behind.
-func oldVaultRow(c overview.Concern) concern {
-	name, _, _ := strings.Cut(c.Key, "/")
-	text := say("old_vault_margin", "name", name)
-	if c.Kind == health.OldVaultEviction {
-		text = say("old_vault_eviction", "name", name)
-	}
-	return concern{toneOf(c), text, say("next_status"), "", nil}
-}
-
-// resumeRow words what a lost machine did, and this one does not do yet.
-func resumeRow(f overview.Facts, c overview.Concern) concern {
-	if c.Kind == health.NotScheduled {
-		return concern{still, say("not_scheduled", "job", c.Key), say("next_schedule", "command", health.HintSchedule(f.Idle, c.Key)), "", nil}
-	}
-	machine, items, _ := strings.Cut(c.Key, "/")
-	return concern{still, say("not_resumed", "machine", machine, "items", items), say("next_resume", "command", c.Next), "", nil}
+	return []any{"key", c.Key, "name", name, "rest", rest, "names", names, "relays", f.Relays, "command", wholeText(command)}
 }
 
 // operatorRowsOf words what has happened to operators. What a closed network makes due is one row, whatever else it causes.

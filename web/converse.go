@@ -1,11 +1,11 @@
 package web
 
 import (
-	"cmp"
 	"encoding/json"
-	"maps"
+	"strings"
 
 	"holdfast/app/messages"
+	"holdfast/vault/jobs"
 )
 
 // transcript is the last message of each type that a command has printed.
@@ -21,10 +21,7 @@ func (s *Server) converse(t *task, input string, args ...string) (transcript, er
 
 // converseIn is converse for a command that needs a vault.
 func (s *Server) converseIn(vault string, t *task, input string, args []string) (transcript, error) {
-	out, errs := &output{task: t, heard: transcript{}}, &output{task: t, heard: transcript{}}
-	err := s.execute(vault, input, out, errs, args)
-	maps.Copy(out.heard, errs.heard)
-	return out.heard, err
+	return s.execute(vault, input, &output{task: t}, args)
 }
 
 // decoded returns the last message of a type that a command has printed; nil if there is none.
@@ -59,7 +56,7 @@ func failed(t *task, heard transcript, verdict phrase, err error) concern {
 		}
 		return concern{Tone: bad, Text: verdict, Next: say("exit_other")}
 	}
-	cause := say(cmp.Or(exitKeys()[m.Error.Code], "exit_other"))
+	cause := sayCause(jobs.Cause(m.Error.Code))
 	if m.Error.Code == "E_FAILED" { // its remedies are guesses, which the hint has
 		return concern{Tone: bad, Text: verdict, Next: cause}
 	}
@@ -68,12 +65,7 @@ func failed(t *task, heard transcript, verdict phrase, err error) concern {
 	return c
 }
 
-// exitKeys has the sentence for each exit code that names a cause.
-func exitKeys() map[string]string {
-	return map[string]string{
-		"E_WRONG_PHRASE": "exit_words", "E_NO_VAULT": "exit_no_vault", "E_BUSY": "exit_busy", "E_FULL": "exit_full", "E_NETWORK": "exit_network",
-		"E_NO_RIGHT": "exit_no_right", "E_SOURCE_UNREAD": "exit_unread", "E_BELOW_TARGET": "exit_below", "E_ATTENTION": "exit_attention",
-		"E_RETENTION": "exit_retention", "E_DATA_OUT_OF_REACH": "exit_out_of_reach", "E_DATA_LOST": "exit_lost", "E_INTEGRITY": "exit_integrity",
-		"E_CLOCK": "exit_clock", "E_USAGE": "exit_usage", "E_CONFIG": "exit_config", "E_INTERRUPTED": "exit_interrupted",
-	}
+// sayCause words the cause of a job's failure, or the name of an exit code.
+func sayCause(cause jobs.Cause) phrase {
+	return sayKind("exit", strings.ToLower(strings.TrimPrefix(string(cause), "E_")))
 }

@@ -61,8 +61,5 @@ func removeKeyForm(o *order) form {
 }
 
 func removeKey(_ context.Context, o *order) (report, error) {
-	if heard, err := o.run("s3", "key", "remove", "--", o.get("id")); err != nil {
-		return o.failed(heard, err)
-	}
-	return succeed(say("key_removed"), say("key_removed_id", "id", o.get("id")))
+	return o.runFor(say("key_removed"), say("key_removed_id", "id", o.get("id")), "s3", "key", "remove", "--", o.get("id"))
 }

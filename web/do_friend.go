@@ -7,7 +7,6 @@ import (
 
 	"holdfast/app/messages"
 	"holdfast/p2p/friendrpc"
-	"holdfast/p2p/reach"
 )
 
 func friendForm(*order) form {
@@ -56,27 +55,10 @@ func (o *order) runKeep(args []string) (report, error) {
 	r := report{concern: concern{Tone: good, Text: say("friend_offer_changed", "name", name), Buttons: []link{o.button("keep-line", "name", name)}}}
 	if m := decoded[messages.KeepLine](heard); m != nil {
 		r.concern = concern{Tone: good, Text: say("shop_send", "name", name), Next: say("friend_send_next", "span", friendrpc.LineLife)}
-		r.Points, r.Lines = limitsOf(m), []copyLine{{say("friend_line", "name", name), m.Line}}
-	}
-	return r, nil
-}
-
-// limitsOf says from where the line cannot be used, or why it may stop working.
-func limitsOf(m *messages.KeepLine) []phrase {
-	var all []reach.Endpoint
-	for _, text := range m.Addresses {
-		if at, err := reach.ParseEndpoint(text); err == nil {
-			all = append(all, at)
+		r.Lines = []copyLine{{say("friend_line", "name", name), m.Line}}
+		if m.Limit != "" && len(m.Addresses) > 0 {
+			r.Points = []phrase{say("friend_limit_"+string(m.Limit), "address", m.Addresses[0])}
 		}
 	}
-	switch {
-	case len(all) == 0:
-	case all[0].Scope() == reach.Machine:
-		return []phrase{say("friend_scope_machine")}
-	case all[0].Scope() == reach.Local:
-		return []phrase{say("friend_scope_local", "address", all[0].String())}
-	case reach.MayChange(all):
-		return []phrase{say("friend_may_change", "address", all[0].String())}
-	}
-	return nil
+	return r, nil
 }

@@ -23,18 +23,18 @@ func TestTheStartPageLeadsToOwnDisksAndThenToAFriend(t *testing.T) {
 }
 
 func TestKeepingAFriendsCopy(t *testing.T) {
-	for address, limit := range map[string]string{
-		"127.0.0.1:4820": "only on this machine", "192.168.1.5:4820": "only from this local network", "203.0.113.5:4820": "can change at home",
+	for kind, limit := range map[string]string{
+		"machine": "only on this machine", "local": "only from this local network", "may_change": "can change at home",
 	} {
 		m := newMachine(t, nil).standIn(prints(`{"message_type":"warning","message":"that disk has room for only 3 GB more"}`,
-			`{"message_type":"keep_line","line":"hfinv1xyz","addresses":["`+address+`"]}`)).serve()
+			`{"message_type":"keep_line","line":"hfinv1xyz","addresses":["192.0.2.5:4820"],"limit":"`+kind+`"}`)).serve()
 		const page = "do/keep-copy?run=1"
 		m.step(page, url.Values{"name": {"anna"}, "folder": {"--end"}, "offer": {"5"}}, "whole path")
 		preview := m.step(page, url.Values{"name": {"anna"}, "folder": {"/mnt/big"}, "offer": {"5"}}, "must not be able to log in")
 		body := m.step(page, confirmation(preview), "hfinv1xyz")
 		m.ran("offsite keep --offer=5GB --name=anna -- /mnt/big")
 		if !strings.Contains(body, limit) || !strings.Contains(body, "room for only 3 GB") {
-			t.Errorf("%s:\n%s", address, body)
+			t.Errorf("%s:\n%s", kind, body)
 		}
 	}
 }

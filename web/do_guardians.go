@@ -93,6 +93,8 @@ func factsForm(o *order, build func(overview.Facts) form) form {
 	switch {
 	case k.Have:
 		return build(k.Facts)
+	case k.IsResting:
+		return obstacle(say("store_unasked"))
 	case k.Err != nil:
 		return obstacle(say("verdict_unreachable"))
 	}

@@ -21,10 +21,7 @@ func nodeCommand(done string, args ...string) func(context.Context, *order) (rep
 		defer o.node.expire()
 		defer o.leaving.expire()
 		defer o.network.expire()
-		if heard, err := o.run(slices.Concat([]string{"node"}, args, []string{"--dir=" + o.cfg.NodeDir})...); err != nil {
-			return o.failed(heard, err)
-		}
-		return succeed(say(done), say(done+"_next"))
+		return o.runFor(say(done), say(done+"_next"), slices.Concat([]string{"node"}, args, []string{"--dir=" + o.cfg.NodeDir})...)
 	}
 }
 

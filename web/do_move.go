@@ -28,7 +28,7 @@ func moveForm(o *order) form {
 		}
 		for _, name := range moveSwitches() {
 			label := say("move_" + strings.ReplaceAll(name, "-", "_"))
-			isNeeded := name == "allow-few-operators" && hasStopped(f) && f.Voters.Able < setup.EnoughOperators
+			isNeeded := name == "allow-few-operators" && f.HasStopped && f.Voters.Able < setup.EnoughOperators
 			moving.Fields = append(moving.Fields, input{Kind: inputCheck, Name: name, Label: label, Optional: true, Folded: !isNeeded})
 		}
 		leave := ask(inputLines, "leave", "move_leave").optional()

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"holdfast/app/messages"
-	"holdfast/app/site"
 	"holdfast/p2p/network/pass"
 )
 
@@ -72,9 +71,5 @@ func inviteShop(_ context.Context, o *order) (report, error) {
 		return o.failed(heard, err)
 	}
 	done := concern{Tone: good, Text: say("shop_send", "name", inv.Name), Next: say("shop_send_next", "time", inv.Expires)}
-	r := report{concern: done, Lines: []copyLine{{say("join_line"), inv.Code}}}
-	if scope := site.Scope(inv.Scope); scope == site.Machine || scope == site.Local {
-		r.Tone, r.Points = watch, []phrase{say("shop_scope_" + inv.Scope)}
-	}
-	return r, nil
+	return report{concern: done, Lines: []copyLine{{say("join_line"), inv.Code}}}, nil
 }

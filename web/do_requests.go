@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 
 	"holdfast/app/messages"
@@ -72,10 +71,7 @@ func undoDeletion(_ context.Context, o *order) (report, error) {
 	if id := o.get("request"); id != "" {
 		args = []string{"trash", "undo", "--", id}
 	}
-	if heard, err := o.run(args...); err != nil {
-		return o.failed(heard, err)
-	}
-	return succeed(say("undo_done"), o.requestName())
+	return o.runFor(say("undo_done"), o.requestName(), args...)
 }
 
 // newsEvent is what identifies an event. Its message changes with its state.
@@ -86,7 +82,7 @@ func (o *order) news(flags ...string) (report, error) {
 	var events []newsEvent
 	r := report{concern: concern{Tone: still, Text: say("news_list")}}
 	shown, _ := o.Previewed.Body.([]newsEvent)
-	out := &output{task: o.task, heard: transcript{}, each: func(kind string, line []byte) {
+	out := &output{task: o.task, each: func(kind string, line []byte) {
 		var e messages.News
 		if kind != e.MessageType() || json.Unmarshal(line, &e) != nil {
 			return
@@ -95,10 +91,8 @@ func (o *order) news(flags ...string) (report, error) {
 			events, r.Points = append(events, event), append(r.Points, sayNews(e.Kind, cmp.Or(e.Plain, e.Message)))
 		}
 	}}
-	errs := &output{task: o.task, heard: transcript{}}
-	if err := o.execute(o.vaultName(), "", out, errs, append([]string{"news"}, flags...)); err != nil {
-		maps.Copy(out.heard, errs.heard)
-		return o.failed(out.heard, err)
+	if heard, err := o.execute(o.vaultName(), "", out, append([]string{"news"}, flags...)); err != nil {
+		return o.failed(heard, err)
 	}
 	r.Body = events
 	return r, nil

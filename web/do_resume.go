@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"holdfast/app/messages"
-	"holdfast/health"
-	"holdfast/health/lossalarm"
 	"holdfast/ledger"
 	"holdfast/p2p/network/invitation"
 	"holdfast/web/overview"
@@ -57,7 +55,7 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 	if i := slices.IndexFunc(paths, func(p string) bool { return !isFolder(p) }); i >= 0 {
 		return refuse(say("resume_no_folder", "path", paths[i]))
 	}
-	if hasStopped(f) {
+	if f.HasStopped {
 		return refuse(say("backups_stopped_recovered", "names", f.Next.Names))
 	}
 	r := report{concern: concern{Tone: still, Text: say("resume_effect", "paths", paths)}}
@@ -128,17 +126,11 @@ func resumeBackups(_ context.Context, o *order) (report, error) {
 	a := answers{Paths: pathsIn(o.get("paths")), Hour: o.get("hour")}
 	heard, err := o.runWithKit(a.args(flags...)...)
 	end := decoded[messages.SetupEnd](heard)
+	result := setupResult(o.task, heard, end, err)
 	if err != nil || end == nil || !end.Complete {
-		result := setupResult(o.task, heard, end, err)
 		result.Tone = bad // so that it can be repeated
 		return report{concern: result}, nil
 	}
 	o.forgetVault(o.Vault)
-	if slices.ContainsFunc(end.Todo, func(t messages.Todo) bool { return t.Kind == string(lossalarm.SuddenLoss) }) {
-		return report{concern: concern{Tone: watch, Text: say("setup_after_loss")}, Body: todoView{Todo: end.Todo}}, nil
-	}
-	if slices.ContainsFunc(end.Todo, func(t messages.Todo) bool { return t.Kind == string(health.NotResumed) }) {
-		return report{concern: concern{Tone: watch, Text: say("setup_not_resumed")}, Body: todoView{Todo: end.Todo}}, nil
-	}
-	return report{concern: concern{Tone: good, Text: say("setup_done")}, Body: todoView{Todo: end.Todo}}, nil
+	return report{concern: result, Body: todoView{Todo: end.Todo}}, nil
 }

@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -38,14 +37,13 @@ func (o *order) rewind(flags ...string) (*rewound, transcript, error) {
 		}
 	}
 	var named conflictList
-	out, errs := &output{task: o.task, heard: transcript{}, each: named.hear}, &output{task: o.task, heard: transcript{}}
-	err := o.execute(o.vaultName(), "", out, errs, slices.Concat([]string{"bucket", "rewind"}, flags, []string{"--", o.get("bucket")}))
-	maps.Copy(out.heard, errs.heard)
-	m := decoded[messages.Rewind](out.heard)
+	args := slices.Concat([]string{"bucket", "rewind"}, flags, []string{"--", o.get("bucket")})
+	heard, err := o.execute(o.vaultName(), "", &output{task: o.task, each: named.hear}, args)
+	m := decoded[messages.Rewind](heard)
 	if m == nil {
-		return nil, out.heard, err
+		return nil, heard, err
 	}
-	return &rewound{*m, named}, out.heard, err
+	return &rewound{*m, named}, heard, err
 }
 
 func (m rewound) points() []phrase {

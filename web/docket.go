@@ -183,7 +183,7 @@ func (s *Server) decide(w http.ResponseWriter, r *http.Request, g guarded) {
 		}
 		done, err := g.Do(ctx, act, id)
 		for _, text := range done.Warnings {
-			t.warn(text)
+			t.warn("", text)
 		}
 		return actedOf(act, all[at], done), err
 	})

@@ -33,7 +33,7 @@ func TestTheTickNeedsDataThatSurvivesThisMachine(t *testing.T) {
 		"the only kit is here":  {status.Places{NeedsKitCopy: true}, false},
 	} {
 		f := healthy().facts
-		f.Places = &c.places
+		f.Places, f.OnlyHere.Kit = &c.places, c.places.NeedsKitCopy
 		got := m.verdictOf(m.vault("shop"), knowledge{Facts: f, Have: true, Current: true})
 		if (got.Tone == good) != c.isGreen || got.Mark.Tone != got.Tone || got.Tone.isAlarm() {
 			t.Errorf("%s: %s, with the mark %s", name, got.Tone, got.Mark.Tone)

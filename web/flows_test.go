@@ -36,7 +36,8 @@ func TestRecoveryIsHonestAndKeepsTheWordsSecret(t *testing.T) {
 	}
 	for _, c := range [][3]string{
 		{found("proven"), "good", "are back"},
-		{found("unknown"), "watch", "Newer backups may exist"},
+		{found("unknown") + `echo '{"message_type":"warning","kind":"newer_backups","message":"too few"}' >&2`, "watch", "Newer backups may exist"},
+		{found("proven") + `echo '{"message_type":"warning","kind":"no_quorum","message":"too few"}' >&2`, "watch", "takes no backups"},
 		{found("proven") + fails("E_SOURCE_UNREAD"), "watch", "Not everything"},
 		{found("proven") + fails("E_DATA_LOST"), "bad", "their data is gone from this vault"},
 		{found("proven") + fails("E_DATA_OUT_OF_REACH"), "bad", "out of reach now"},

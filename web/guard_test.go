@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/app/messages"
 	"holdfast/node"
 	"holdfast/web/overview"
 )
@@ -94,7 +95,7 @@ func TestForeignTextStaysText(t *testing.T) {
 	f := alarmed()
 	facts := &f.facts
 	facts.Operators[0].Name, facts.Operators[0].Key, facts.Sources[1].Host, facts.Sources[1].Paths = evil, evil, evil, []string{evil}
-	facts.Requests[0].By, facts.Requests[0].Reason, facts.Requests[0].Approvals, facts.Warnings = evil, evil, []string{evil}, []string{evil}
+	facts.Requests[0].By, facts.Requests[0].Reason, facts.Requests[0].Approvals, facts.Warnings = evil, evil, []string{evil}, []messages.Warning{{Kind: messages.WarningKind(evil), Message: evil}}
 	facts.Guardians[0].Name, facts.Devices[0].Name, facts.Drills[0].Device, facts.Drills[0].Result = evil, evil, evil, evil
 	facts.Trash = []overview.Snapshot{{Host: evil, Paths: []string{evil}}}
 	s := f.stored.Add(f.stored.Dir(evil, f.stored.File(evil)))

@@ -26,9 +26,11 @@ type jobView struct {
 	Paths []string
 	Edits []link
 	Next  time.Time // zero without an installed schedule
-	Cause string    // of its alarm
+	Why   string    // of its alarm, in English
 	Log   []jobs.Logged
 	Task  *taskView // its last run from this page
+
+	hasAfterHook bool
 }
 
 // recordedJobs returns the jobs that have run or are installed, and may be of a vault.
@@ -75,6 +77,7 @@ func (s *Server) jobsOf(v *vaultState) jobsView {
 		}
 		if i >= 0 {
 			view.Jobs[i].Paths = slices.Concat(j.Values("paths"), j.Values("stdin-name"))
+			view.Jobs[i].hasAfterHook = j.Value("after") != ""
 			view.Jobs[i].Edits = jobButtons(v, j)
 		}
 	}
@@ -83,13 +86,13 @@ func (s *Server) jobsOf(v *vaultState) jobsView {
 }
 
 func (s *Server) jobViewOf(j jobs.State) jobView {
-	view := jobView{State: j, Mark: mark{still, say("job_" + string(j.Result()))}, Cause: cmp.Or(causeOf(j.Unread), j.Error), Task: s.task(taskKey{"job", j.Name})}
+	view := jobView{State: j, Mark: mark{still, say("job_" + string(j.Result()))}, Why: cmp.Or(causeOf(j.Unread), j.Error), Task: s.task(taskKey{"job", j.Name})}
 	view.Log = jobs.OpenBook(s.cfg.Home.Dir).Log(j.Name)
 	if view.Task != nil && j.Started.After(view.Task.ended) && !view.Task.Running { // a later run has its own result
 		view.Task = nil
 	}
 	if view.Task != nil { // each job on that page shows its own failure
-		view.Task.Raised = slices.DeleteFunc(view.Task.Raised, func(c concern) bool { return c.Text.Key == "job_alarm_failed" })
+		view.Task.Raised = slices.DeleteFunc(view.Task.Raised, func(c concern) bool { return c.Text.Key == "concern_job_failed" })
 	}
 	view.Open = j.Open || view.Task != nil && view.Task.Running
 	switch {
@@ -136,6 +139,9 @@ func (s *Server) runJob(ctx context.Context, t *task, j jobView) concern {
 		return concern{}
 	}
 	defer t.vault.changed()
+	if j.hasAfterHook && s.usesStore(t.vault) {
+		defer s.lendStore()()
+	}
 	if heard, err := s.converse(t, "", "run", "--config="+cmp.Or(j.File, s.cfg.JobsFile), "--", j.Name); err != nil {
 		return failed(t, heard, say("job_run_failed"), err)
 	}

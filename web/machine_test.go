@@ -76,9 +76,9 @@ func (f *fake) Gather(ctx context.Context) (overview.Facts, error) {
 func (f *fake) WhatIf(_ context.Context, operators []string) (overview.Loss, error) {
 	left := f.facts.Withstands - len(operators)
 	if left < 0 {
-		return overview.Loss{Verdict: status.VerdictLost, Snapshots: f.facts.Snapshots, Broken: f.facts.Snapshots}, nil
+		return overview.Loss{Fate: health.FateSnapshotsLost, Snapshots: f.facts.Snapshots, Broken: f.facts.Snapshots}, nil
 	}
-	return overview.Loss{Verdict: status.VerdictMissing, Withstands: left, Backups: left > 0}, nil
+	return overview.Loss{Fate: health.FateSurvives, Withstands: left, Backups: left > 0}, nil
 }
 
 func (f *fake) Tree(ctx context.Context) (*tree.Tree, error) {

@@ -134,13 +134,6 @@ func addOffsite(_ context.Context, o *order) (report, error) {
 	return r, nil
 }
 
-func updateOffsite(_ context.Context, o *order) (report, error) {
-	if heard, err := o.run("offsite", "run"); err != nil {
-		return o.failed(heard, err)
-	}
-	return succeed(say("offsite_updated"), phrase{})
-}
-
 // verifyOffsite names the copy, so that a disk that is away is a failure.
 func verifyOffsite(depthFlag string) func(context.Context, *order) (report, error) {
 	return func(_ context.Context, o *order) (report, error) {
@@ -153,12 +146,4 @@ func verifyOffsite(depthFlag string) func(context.Context, *order) (report, erro
 		}
 		return o.failed(heard, err)
 	}
-}
-
-// healFromCopy is the same run as updateOffsite, for an owner who fears for his good copy.
-func healFromCopy(_ context.Context, o *order) (report, error) {
-	if heard, err := o.run("offsite", "run"); err != nil {
-		return o.failed(heard, err)
-	}
-	return succeed(say("healed"), phrase{})
 }

@@ -3,25 +3,57 @@ package web
 import (
 	"fmt"
 	"slices"
+
+	"holdfast/app/messages"
 )
 
 // This file holds the rule that the page is never green where the terminal would warn. Every result passes through it.
 
-// mostWarnings is how many of its first warnings a task keeps.
+// mostWarnings is how many warnings of one kind a task keeps, so that unread files crowd out no other.
 const mostWarnings = 20
 
 // warn notes what the terminal would print as a warning.
-func (t *task) warn(text string) {
-	text = plainly(text)
+func (t *task) warn(kind messages.WarningKind, text string) {
+	w := messages.Warning{Kind: kind, Message: plainly(text)}
 	t.change(func(v *taskView) {
-		switch {
-		case slices.Contains(v.Warnings, text):
-		case len(v.Warnings) < mostWarnings:
-			v.Warnings = append(v.Warnings, text)
-		case len(v.Warnings) == mostWarnings:
-			v.Warnings = append(v.Warnings, "…")
+		if count := v.countWarnings(kind); count == mostWarnings {
+			w.Message = "…"
+		} else if count > mostWarnings {
+			return
+		}
+		if !slices.Contains(v.Warnings, w) {
+			v.Warnings = append(v.Warnings, w)
 		}
 	})
+}
+
+func (v *taskView) countWarnings(kind messages.WarningKind) (count int) {
+	for _, w := range v.Warnings {
+		if w.Kind == kind {
+			count++
+		}
+	}
+	return count
+}
+
+// warningGroup is the sentence of a kind of warnings, above their own words.
+type warningGroup struct {
+	Text    phrase
+	Details []string // in English
+}
+
+// byKind keeps the order in which the kinds have first come.
+func byKind(all []messages.Warning) (groups []warningGroup) {
+	index := map[messages.WarningKind]int{}
+	for _, w := range all {
+		if _, isKnown := index[w.Kind]; !isKnown {
+			index[w.Kind] = len(groups)
+			groups = append(groups, warningGroup{Text: sayKind("warning", w.Kind)})
+		}
+		g := &groups[index[w.Kind]]
+		g.Details = append(g.Details, w.Message)
+	}
+	return groups
 }
 
 // outcomeOf returns a task as it is shown now, with the alarms that have come since it began; nil for nil.
@@ -55,7 +87,7 @@ func (v *taskView) judge(c concern) concern {
 		return c
 	}
 	if v.failure != "" {
-		v.Warnings = append(v.Warnings, v.failure)
+		v.Warnings = append(v.Warnings, messages.Warning{Message: v.failure})
 	}
 	switch {
 	case len(v.Warnings)+len(v.Raised) > 0:

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/health/lossalarm"
-	"holdfast/health/situation"
 	"holdfast/placement/holdings"
 	"holdfast/web/overview"
 )
@@ -111,7 +111,7 @@ func TestARecoveryNamesWhatItHasNotBroughtBack(t *testing.T) {
 
 func TestTheOverviewIsNotGreenWhereStatusWarns(t *testing.T) {
 	for want, spoil := range map[string]func(*overview.Facts){
-		"the clock is wrong":  func(f *overview.Facts) { f.Warnings = []string{"the clock is wrong"} },
+		"the clock is wrong":  func(f *overview.Facts) { f.Warnings = []messages.Warning{{Message: "the clock is wrong"}} },
 		"cannot be relied on": func(f *overview.Facts) { f.Copies = []holdings.Copy{{ID: "c0", Complete: noon, Harmed: true}} },
 		"An operator does not answer": func(f *overview.Facts) {
 			f.Concerns = []overview.Concern{{Kind: health.OperatorAway, Severity: "warning"}}
@@ -142,9 +142,7 @@ func TestAReloadAsksAgainAndTheAgeIsTrue(t *testing.T) {
 
 func TestTheStoreRestsUntilAButtonIsPressed(t *testing.T) {
 	var holds atomic.Int64
-	m := newMachine(t, []string{"shop"}, healthy()).standIn("")
-	m.askStore = func(string) situation.Store { return situation.Store{Folders: []situation.Folder{{Path: "/mnt/a"}}} }
-	m.store.take = func() func() { holds.Add(1); return func() { holds.Add(-1) } }
+	m := newMachine(t, []string{"shop"}, healthy()).standIn("").withHeldStore(&holds)
 	m.serve().until("vault/shop/", "do/unplug")
 	m.step("do/unplug?run=1", nil, "unplug the disks now")
 	m.ran("store stop")

@@ -10,7 +10,6 @@ import (
 
 	"holdfast/health"
 	"holdfast/ledger"
-	"holdfast/vault/status"
 	"holdfast/web/overview"
 )
 
@@ -103,7 +102,11 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 		view.Committed, view.Buckets = ago(k.Buckets.Committed, now), v.bucketsURL()
 	}
 	for _, d := range k.Drills[:min(len(k.Drills), mostConcerns)] {
-		view.Drills = append(view.Drills, drillView{d, drillMark(d), ago(d.Time, now)})
+		one := drillView{Drill: d, Mark: drillMark(d)}
+		if d.Result != ledger.DrillPlanned {
+			one.Ago = ago(d.Time, now)
+		}
+		view.Drills = append(view.Drills, one)
 	}
 	s.render(w, r, s.factsPage(v, k, "overview", view))
 }
@@ -129,7 +132,7 @@ func (s *Server) everydayOf(v *vaultState, k knowledge) everyday {
 	} else if k.Rights == ledger.Full && !health.Has(k.Concerns, health.OneMachine) { // that note has the button
 		e.More = append(e.More, v.button("offsite"))
 	}
-	if len(s.storeOf(v, k.Facts).Folders) > 0 && !s.store.rests() {
+	if _, isResting := s.restOf(v); s.usesStore(v) && !isResting {
 		e.More = append(e.More, s.button("unplug"))
 	}
 	return e
@@ -200,35 +203,22 @@ func (s *Server) lossOf(v *vaultState, operators []operatorView) concern {
 
 // lossConcern is never red: the loss is only imagined.
 func lossConcern(l overview.Loss, names []string) concern {
-	c := concern{Tone: good, Text: say("loss_survives", "names", names), Next: say("loss_backups", "n", max(l.Withstands, 0))}
-	if l.Places != nil {
-		c.Next = say("loss_backups_go_on")
-	}
-	if !l.Backups {
-		c.Tone, c.Next = watch, say("loss_no_backups")
-	}
+	c := concern{Tone: watch, Text: say("loss_"+string(l.Fate), "names", names, "broken", l.Broken, "n", l.Snapshots)}
 	switch {
 	case l.Copy != nil && l.Copy.Behind:
-		return concern{Tone: watch, Text: say("loss_copy_lacks", "names", names, "address", l.Copy.Place(), "time", l.Copy.AsOf)}
+		c.Text = say("loss_copy_lacks", "names", names, "address", l.Copy.Place(), "time", l.Copy.AsOf)
 	case l.Copy != nil:
-		return concern{Tone: watch, Text: say("loss_only_copy", "names", names, "address", l.Copy.Place())}
-	case l.Buckets && l.Broken == 0:
-		return concern{Tone: watch, Text: say("loss_buckets", "names", names), Next: say("loss_spread")}
-	case l.Verdict == status.VerdictWrong:
-		return concern{Tone: watch, Text: say("buckets_unusable")}
-	case l.Verdict == status.VerdictLost:
-		c = concern{Tone: watch, Text: say("loss_lost", "names", names, "broken", l.Broken, "n", l.Snapshots), Next: say("loss_spread")}
-		if l.Buckets {
-			c.Next = say("loss_buckets", "names", names)
-		}
-	case l.Verdict == status.VerdictCutOff:
-		return concern{Tone: watch, Text: say("verdict_out_of_reach")}
-	case l.Verdict == status.VerdictDoubtful:
-		return concern{Tone: watch, Text: say("loss_doubtful", "names", names), Next: say("next_check")}
-	case l.Verdict == status.VerdictDeleted:
-		return concern{Tone: watch, Text: say("verdict_deleted")}
-	case l.Unsure:
-		c.Tone, c.Text = watch, say("loss_unsure", "names", names)
+		c.Text = say("loss_only_copy", "names", names, "address", l.Copy.Place())
+	case l.Fate == health.FateSnapshotsLost && l.Buckets:
+		c.Next = say("loss_buckets", "names", names)
+	case l.Fate == health.FateSnapshotsLost, l.Fate == health.FateObjectsLost:
+		c.Next = say("loss_spread")
+	case !l.Backups:
+		c.Next = say("loss_no_backups")
+	case l.Fate == health.FateSurvives && l.Places != nil:
+		c.Tone, c.Next = good, say("loss_backups_go_on")
+	case l.Fate == health.FateSurvives:
+		c.Tone, c.Next = good, say("loss_backups", "n", max(l.Withstands, 0))
 	}
 	return c
 }

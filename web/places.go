@@ -1,8 +1,6 @@
 package web
 
 import (
-	"path/filepath"
-
 	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/store/seats"
@@ -33,18 +31,11 @@ func coverText(p *status.Places) phrase {
 
 // coverMark sums up data that is sound. It is green only if all of it could be recovered after the loss of this machine.
 func coverMark(f overview.Facts) mark {
-	switch p := f.Places; {
-	case f.OnlyHere.Nodes, p != nil && p.NeedsMachine && !p.CopySurvives:
-		return mark{partly, say("mark_one_machine")}
-	case health.Has(f.Concerns, health.KitHere), p != nil && p.NeedsKitCopy:
-		return mark{partly, say("mark_needs_kit")}
-	case p == nil:
-	case p.NeedsMachine && !p.CopyLacksSince.IsZero():
-		return mark{partly, say("mark_copy_behind")}
-	case p.NeedsMachine:
-		return mark{good, say("mark_copied")}
+	safety := health.SafetyOf(f.OnlyHere, f.Places)
+	if safety.SurvivesMachine() {
+		return mark{good, say("mark_" + string(safety))}
 	}
-	return mark{good, say("mark_safe")}
+	return mark{partly, say("mark_" + string(safety))}
 }
 
 func storeMachine(p *status.Places) phrase {
@@ -54,7 +45,7 @@ func storeMachine(p *status.Places) phrase {
 	return say("machine_store")
 }
 
-// placeRowsOf words the notes of a vault that could survive more, or is on its way there.
+// placeRowsOf words the notes of a vault that depends on this machine; nil for any other concern.
 func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 	row := concern{Tone: still}
 	switch {
@@ -74,19 +65,6 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 		if f.Places.Here {
 			row.Buttons = []link{v.button("offsite"), {URL: s.doURL("invite"), Text: say("invite_machine")}}
 		}
-	case c.Kind == health.GrowthWaits:
-		row.Text, row.Next = say("growth_waits"), say("growth_waits_next")
-		row.Buttons = []link{v.button("add-guardian"), v.button("move")}
-	case c.Kind == health.SeatMoving:
-		row.Text, row.Next = say("seat_moving", "names", f.Handover.Moving), say("seat_moving_next")
-	case c.Kind == health.SeatSpare && len(f.Handover.Spare) > 0:
-		row.Text, row.Next = say("seat_spare", "names", f.Handover.Spare), say("seat_spare_next", "name", f.Handover.Spare[0])
-	case c.Kind == health.OldVault:
-		row.Text, row.Next = say("old_vault", "name", c.Key), say("old_vault_next", "name", c.Key)
-	case c.Kind == health.MoveUnfinished:
-		row.Text, row.Next, row.Buttons = say("move_unfinished"), say("move_unfinished_next"), []link{v.button("move")}
-	case c.Kind == health.MovedOut:
-		row.Text, row.Next = say("moved_out"), say("moved_out_next", "name", filepath.Base(c.Key))
 	default:
 		return nil
 	}
@@ -101,7 +79,7 @@ func (s *Server) hasStore() bool {
 // withHandover adds the addresses that the kit needs after a seat has gone to another operator.
 func withHandover(r report, heard transcript) report {
 	if m := decoded[messages.Handover](heard); m != nil {
-		r.Points = []phrase{say("seat_moving_next"), say("handover_kit")}
+		r.Points = []phrase{say("concern_seat_moving_next"), say("handover_kit")}
 		for _, address := range m.Addresses {
 			r.Lines = append(r.Lines, copyLine{Text: "bootstrap: " + address})
 		}

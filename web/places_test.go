@@ -8,11 +8,13 @@ import (
 	"syscall"
 	"testing"
 
+	"holdfast/app/messages"
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
 	"holdfast/placement/holdings"
 	"holdfast/vault/replica"
+	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
 )
@@ -40,6 +42,15 @@ func TestStartAlone(t *testing.T) {
 	m.ran("setup --yes --store=/a --store=/b --config=DIR/holdfast.toml --language=en --no-schedule -- /shop")
 }
 
+func TestASetUpThatCallsItselfIncompleteIsNotGreen(t *testing.T) {
+	for open, want := range map[string]string{"sudden_loss": "files are missing here", "no_job": "is not complete"} {
+		got := setupResult(&task{}, nil, &messages.SetupEnd{Complete: true, Open: open}, nil)
+		if text := newMachine(t, nil).voices["en"].text(got.Text); got.Tone != watch || !strings.Contains(text, want) {
+			t.Errorf("%s: %s, %s", open, got.Tone, text)
+		}
+	}
+}
+
 func TestStartAloneTakesTicksHomesAndExclusions(t *testing.T) {
 	t.Setenv("HOME", "/home/anna")
 	m := newMachine(t, nil).standIn(prints(`{"message_type":"setup","name":"shop","complete":true}`)).serve()
@@ -62,10 +73,12 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 		"service cannot reach /a":       nextForUnchecked(with(situation.Folder{Path: "/a", Fault: situation.Hidden}), errDead),
 		"/a is full. Delete other":      nextForUnseen(with(situation.Folder{Path: "/a", Fault: situation.Failing, Why: syscall.ENOSPC.Error(), IsFull: true})),
 		"is locked out":                 nextForUnchecked(situation.Store{}, replica.ErrNoRight),
-		"network connection":            nextForUnchecked(situation.Store{}, errDead),
+		"Remove the cause":              nextForUnchecked(situation.Store{}, syscall.EIO),
+		"network connection":            nextForUnchecked(situation.Store{}, poll.ErrNetwork),
 		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
 		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),
 		"--offsite /usb`. No repair":    sayPlan(situation.Store{}.Plan(lost)),
+		"`sudo service cron start`.":    sayPlan(remedy.Plan{{Text: "sudo service cron start"}}),
 		"Look: `holdfast status`":       sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
 	} {
 		if text := english.text(got); !strings.Contains(text, want) {
@@ -76,7 +89,7 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 
 func TestAnImaginedLossCountsTheCopy(t *testing.T) {
 	for want, left := range map[string]*holdings.Copy{"loss_lost": nil, "loss_only_copy": {}, "loss_copy_lacks": {Behind: true}} {
-		if got := lossConcern(overview.Loss{Verdict: status.VerdictLost, Broken: 1, Copy: left}, []string{"a"}); got.Text.Key != want {
+		if got := lossConcern(overview.Loss{Fate: health.FateSnapshotsLost, Broken: 1, Copy: left}, []string{"a"}); got.Text.Key != want {
 			t.Errorf("with the copy %+v: %s, not %s", left, got.Text.Key, want)
 		}
 	}

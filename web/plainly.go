@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"holdfast/health/situation"
+	"holdfast/internal/visible"
 	"holdfast/vault/failure"
 )
 
@@ -48,11 +49,16 @@ var rewordings = func() (all []rewording) {
 }()
 
 // plainly makes the text of an error plain, visible and short.
-func plainly(text string) string {
+func plainly(text string) string { return foreign(reworded(text)) }
+
+// plainlyWhole is plainly for a text that ends with commands, and whose source limits its length.
+func plainlyWhole(text string) string { return visible.Text(reworded(text)) }
+
+func reworded(text string) string {
 	for _, r := range rewordings {
 		text = r.raw.ReplaceAllString(text, r.plain)
 	}
-	return foreign(text)
+	return text
 }
 
 // causeOf words an error as a command would; empty for nil.

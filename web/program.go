@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
 	"os"
 	"os/exec"
 	"strings"
@@ -20,7 +21,9 @@ const longLine = 64 << 10
 // execute runs this program with --json, and shows its progress and messages in a task. The arguments must
 // hold no secret: other users can read them. It sends no signal: Ctrl-C reaches the child from the terminal,
 // and a second signal would end a job before its after hook.
-func (s *Server) execute(vault, input string, out, errs *output, args []string) error {
+func (s *Server) execute(vault, input string, out *output, args []string) (transcript, error) {
+	errs := &output{task: out.task, heard: transcript{}}
+	out.heard = transcript{}
 	c := exec.Command(s.cfg.Program, append([]string{"--json"}, args...)...)
 	c.Env = append(os.Environ(), local.EnvHome+"="+s.cfg.Home.Dir, local.EnvCache+"="+s.cfg.Home.Cache,
 		local.EnvVault+"="+vault, "HOLDFAST_COMPAT=none")
@@ -32,11 +35,12 @@ func (s *Server) execute(vault, input string, out, errs *output, args []string) 
 	err := c.Run()
 	out.flush()
 	errs.flush()
+	maps.Copy(out.heard, errs.heard)
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
-		return nil
+		return out.heard, nil
 	}
 	out.task.change(func(v *taskView) { v.failure = cmp.Or(v.failure, plainly(err.Error())) })
-	return err
+	return out.heard, err
 }
 
 // output takes one stream of a command.
@@ -82,9 +86,9 @@ func (t *task) hear(head messages.Head, one transcript) {
 	if m := decoded[messages.RestoreStatus](one); m != nil {
 		t.change(func(v *taskView) { v.Done, v.Total = m.BytesDone+m.BytesRestored, m.TotalBytes })
 	} else if m := decoded[messages.Warning](one); m != nil {
-		t.warn(m.Message)
+		t.warn(m.Kind, m.Message)
 	} else if m := decoded[messages.Unread](one); m != nil {
-		t.warn(m.Text + ": " + m.Error.Message)
+		t.warn(messages.WarnUnread, m.Text+": "+m.Error.Message)
 	} else if m := decoded[messages.NextStep](one); m != nil {
 		t.change(func(v *taskView) { v.steps = append(v.steps, *m) })
 	} else if m := decoded[messages.Failure](one); m != nil {

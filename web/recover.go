@@ -15,7 +15,6 @@ import (
 	"holdfast/app/messages"
 	"holdfast/internal/fan"
 	"holdfast/internal/system/linkguard"
-	"holdfast/ledger"
 	"holdfast/p2p/network/invitation"
 	"holdfast/vault/guardian"
 )
@@ -193,15 +192,10 @@ func (s *Server) recoverInto(t *task, target, input string, args []string) conce
 		return failed(t, heard, say("restore_failed"), err)
 	}
 	done := concern{Tone: good, Text: say("recover_done", "target", target), Next: say("recover_done_next")}
-	if found.Freshness != ledger.FreshProven.String() {
-		done.Tone, done.Next = watch, say("recover_unsure")
-	}
-	v := s.recoveredVault()
-	if v != nil {
+	if t.snapshot().countWarnings(messages.WarnNoQuorum) > 0 { // no backup can be resumed
+		done.Next, done.Buttons = phrase{}, []link{{URL: s.vaultURL(found.Name) + "/", Text: say("tab_overview")}}
+	} else if v := s.recoveredVault(); v != nil {
 		done.Buttons = []link{v.button("resume"), v.button("move")}
-	}
-	if v != nil && found.Answers < ledger.Quorum(found.Members) && !s.isAlone(v) {
-		done.Tone, done.Next, done.Buttons = watch, say("recover_no_quorum"), []link{{URL: v.url, Text: say("tab_overview")}}
 	}
 	return withOtherKinds(t, s.vault(found.Name), done, found)
 }
@@ -220,7 +214,7 @@ func afterLoss(v *vaultState, target string, choice *messages.LossChoice) concer
 // withOtherKinds says what a vault holds besides the files that were recovered.
 func withOtherKinds(t *task, v *vaultState, c concern, found *messages.Claimed) concern {
 	for _, line := range found.Kinds.Omissions() {
-		t.warn(line)
+		t.warn(messages.WarnNotRestored, line)
 	}
 	if len(found.Buckets) > 0 {
 		c.Tone, c.Next = watch, say("recover_buckets", "names", found.Buckets).followedBy(c.Next)

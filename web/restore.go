@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"holdfast/app/messages"
 	"holdfast/health/situation"
 	"holdfast/internal/errkind"
 	"holdfast/snapshot"
@@ -88,12 +89,13 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 	}
 	return s.start(key, t, func(ctx context.Context) concern {
 		verdict, err := v.Restore(ctx, overview.Restoring{
-			Snapshot: e.Snapshot.ID(), Bucket: e.Snapshot.Bucket, Path: e.Path, Target: target, Counters: counters, Warn: t.warn,
-			Failed: func(path string, err error) { t.warn(foreign(path) + ": " + causeOf(err)) },
+			Snapshot: e.Snapshot.ID(), Bucket: e.Snapshot.Bucket, Path: e.Path, Target: target, Counters: counters,
+			Warn:   func(text string) { t.warn("", text) },
+			Failed: func(path string, err error) { t.warn(messages.WarnNotRestored, foreign(path)+": "+causeOf(err)) },
 		})
 		store := situation.OfProfile(s.cfg.Home, v.name)
 		if err != nil {
-			t.warn(causeIn(store, err))
+			t.warn(messages.WarnNotRestored, causeIn(store, err))
 			return concern{Tone: bad, Text: say("restore_failed"), Next: restoreCause(store, err)}
 		}
 		if verdict == restore.Lost {

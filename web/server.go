@@ -18,6 +18,7 @@ import (
 	"holdfast/node"
 	"holdfast/offsite/friend"
 	"holdfast/vault/guardian"
+	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/restore"
 	"holdfast/vault/view/tree"
@@ -37,6 +38,8 @@ type Config struct {
 
 	// HoldStore starts this machine's store, and keeps it running until release is called. It may be nil.
 	HoldStore func() (release func())
+	// UnmountedBy returns the job that keeps a disk of a vault unmounted now. It may be nil.
+	UnmountedBy func(vault string) (jobs.State, bool)
 }
 
 // library is a vault as the pages use it: see overview.Vault.
@@ -138,7 +141,7 @@ func (s *Server) URL(l net.Listener) string { return "http://" + l.Addr().String
 
 // Serve answers until ctx ends. It then stops restores, and waits for the jobs that it has started.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
-	s.store.hold()
+	s.tendStore()
 	defer s.store.letGo()
 	defer s.close()
 	return webpage.Serve(ctx, l, s.guard(s.routes()))
@@ -209,7 +212,10 @@ func (s *Server) routes() http.Handler {
 	handle("POST", "/recover", s.recoverByKit)
 	handle("POST", "/recover/line", s.addHelper)
 	handle("POST", "/recover/guardians", s.recoverByGuardians)
-	return mux
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.tendStore()
+		mux.ServeHTTP(w, r)
+	})
 }
 
 // showHome leads to the first thing that this machine has.

@@ -188,8 +188,6 @@ func (s *Server) join(t *task, line string, operator bool, offer, listen string)
 		return failed(t, heard, say("join_failed"), err)
 	case err != nil:
 		return failed(t, heard, say("join_not_started"), err)
-	case joined.Node != nil && joined.Node.Reach == "shut":
-		return concern{Tone: watch, Text: say("join_done", "network", joined.Network), Next: say("join_shut")}
 	}
 	return concern{Tone: good, Text: say("join_done", "network", joined.Network)}
 }
@@ -301,6 +299,8 @@ func setupResult(t *task, heard transcript, end *messages.SetupEnd, err error) c
 	switch {
 	case end == nil:
 		return failed(t, heard, say("setup_failed"), err)
+	case err == nil && end.Open != "":
+		return concern{Tone: watch, Text: sayKind("setup_open", end.Open)}
 	case err == nil && end.Complete:
 		return concern{Tone: good, Text: say("setup_done")}
 	case end.Saved:

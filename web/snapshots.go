@@ -78,7 +78,7 @@ func (s *Server) elsewhere(r *http.Request, name string) (all []concern) {
 	p, _ := s.cfg.Home.Load(name) // without a profile, no move has its vault
 	if m, found := oldvault.Unfinished(s.cfg.Home, p.Vault); found {
 		next := say("newer_in_new_vault", "name", m.NewName)
-		all = append(all, concern{Tone: watch, Text: say("move_unfinished"), Next: next, URL: sameIn(s.vault(m.NewName), r)})
+		all = append(all, concern{Tone: watch, Text: say("concern_move_unfinished"), Next: next, URL: sameIn(s.vault(m.NewName), r)})
 	}
 	for _, old := range s.know(s.vault(name)).OldVaults {
 		all = append(all, concern{Tone: watch, Text: say("older_in_old_vault", "name", old), URL: sameIn(s.vault(old), r)})
@@ -112,11 +112,11 @@ func (s *Server) hasNoDisk(v *vaultState) bool {
 
 // treeOf returns the vault's tree. Without one it has answered the request, and returns nil.
 func (s *Server) treeOf(w http.ResponseWriter, r *http.Request, v *vaultState) *tree.Tree {
-	switch {
-	case s.isResting(v):
-		s.tell(w, r, v, notice{Text: restingConcern().Text, Next: restingConcern().Next})
+	if rest, isResting := s.restOf(v); isResting {
+		s.tell(w, r, v, notice{Text: rest.Text, Next: rest.Next})
 		return nil
-	case s.hasNoDisk(v):
+	}
+	if s.hasNoDisk(v) {
 		s.awaitVault(w, r, v, nil)
 		return nil
 	}

@@ -90,7 +90,7 @@ const (
 )
 
 // spaceRowsOf words the warning for a disk or for the vault's room; nil for any other concern.
-func spaceRowsOf(f overview.Facts, c overview.Concern) []concern {
+func spaceRowsOf(_ *vaultState, f overview.Facts, c overview.Concern) []concern {
 	if c.Kind == health.RoomLow {
 		return []concern{lowRoomRow(f.Room, !f.LacksQuorum)}
 	}

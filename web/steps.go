@@ -73,6 +73,9 @@ func rowOf(v *vaultState, c overview.Concern) concern {
 // inTerminalWords is a remedy as the terminal words it, made into a sentence.
 func inTerminalWords(r remedy.Remedy) phrase {
 	text := r.String()
+	if strings.HasPrefix(text, "sudo ") { // a remedy's Command is always one of holdfast
+		return say("step_command", "before", "", "command", wholeText(text), "after", "")
+	}
 	if !strings.HasPrefix(text, "holdfast ") {
 		first, size := utf8.DecodeRuneInString(text)
 		text = string(unicode.ToUpper(first)) + text[size:]

@@ -37,9 +37,9 @@ type taskView struct {
 	Lines       []string
 	Unfolded    bool // the lines are needed to understand the result
 
-	Commands []copyLine // that follow the result
-	Warnings []string   // that the terminal would print, in English
-	Raised   []concern  // the vault's alarms that are newer than the task
+	Commands []copyLine         // that follow the result
+	Warnings []messages.Warning // that the terminal would print
+	Raised   []concern          // the vault's alarms that are newer than the task
 
 	ended         time.Time
 	isUnconfirmed bool   // the vault has not been checked since the task ended

@@ -63,7 +63,7 @@ func (s *Server) inVault(h func(http.ResponseWriter, *http.Request, *vaultState)
 			return
 		}
 		v := s.vault(r.PathValue("vault"))
-		if r.Method == http.MethodPost && s.isResting(v) {
+		if r.Method == http.MethodPost && s.isStopped(v) {
 			s.store.hold()
 		}
 		h(w, r, v)
@@ -73,20 +73,24 @@ func (s *Server) inVault(h func(http.ResponseWriter, *http.Request, *vaultState)
 // knowledge is the last facts of a vault, and how far they can be trusted.
 type knowledge struct {
 	overview.Facts
-	Have     bool
-	Current  bool // this process has found them a moment ago, and has not failed since
-	Outdated bool // an action has ended since the work on them began
-	Busy     bool
-	Err      error
+	Have      bool
+	Current   bool // this process has found them a moment ago, and has not failed since
+	Outdated  bool // an action has ended since the work on them began
+	IsResting bool // see restOf
+	Busy      bool
+	Err       error
 }
 
 // know returns the last facts at once, and has them renewed if they are old.
 func (s *Server) know(v *vaultState) knowledge {
-	if s.isResting(v) {
-		last := v.facts.peek()
-		return knowledge{Facts: last.Value, Have: last.Have}
+	a := v.facts.peek()
+	if _, isResting := s.restOf(v); isResting {
+		v.facts.expire() // so that it is asked as soon as the disk is back
+		return knowledge{Facts: a.Value, Have: a.Have, IsResting: true}
 	}
-	a := v.facts.ask(s, question[overview.Facts]{every: renewal(v.facts.peek().Err), work: v.Gather}, 0)
+	if s.store.lent.Load() == 0 {
+		a = v.facts.ask(s, question[overview.Facts]{every: renewal(a.Err), work: v.Gather}, 0)
+	}
 	k := knowledge{Facts: a.Value, Have: a.Have, Outdated: a.Outdated, Busy: a.Busy, Err: a.Err}
 	age := s.now().Sub(k.At)
 	if k.Current = a.Have && a.Err == nil && age >= 0 && age < currentFor; !a.Have {

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -9,8 +8,6 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
-	"holdfast/vault/replica"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
 )
@@ -44,8 +41,8 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 
 // wholeVerdictOf puts the worst first. Only current facts without any alarm are called safe.
 func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
-	if s.isResting(v) {
-		return verdictView{concern: restingConcern(), Mark: mark{still, say("mark_resting")}}
+	if rest, isResting := s.restOf(v); isResting {
+		return s.restingVerdict(v, rest)
 	}
 	k.Store = s.storeOf(v, k.Facts)
 	all, notes := s.concernsOf(v, k.Facts)
@@ -54,7 +51,7 @@ func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
 	switch {
 	case !k.Current:
 		view = unchecked(k)
-		isLockedOut := errors.Is(k.Err, replica.ErrNoRight)
+		isLockedOut := health.OutageOf(k.Store, k.Err) == health.OutageLockedOut
 		if k.Err != nil && !k.Store.Alone && !isLockedOut {
 			view.Buttons = []link{s.button("mend")}
 		}
@@ -63,7 +60,7 @@ func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
 			all = append([]concern{data}, all...)
 		}
 		notes = withoutTicks(notes)
-	case hasStopped(k.Facts):
+	case k.HasStopped:
 		view = verdictView{concern: stoppedConcern(v, k.Facts), Mark: mark{bad, say("mark_unsafe")}}
 		all = append([]concern{data}, all...)
 	case !k.Verdict.Safe():
@@ -81,6 +78,22 @@ func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
 	return view
 }
 
+// restingVerdict reports only the jobs, as status does while a job keeps the disk unmounted.
+func (s *Server) restingVerdict(v *vaultState, rest concern) verdictView {
+	rows, _ := s.concernsOf(v, overview.Facts{})
+	state := mark{still, say("mark_resting")}
+	if len(rows) > 0 {
+		state = mark{rows[0].Tone, say("mark_attention")}
+	}
+	rows = append(rows, rest)
+	for _, j := range s.recordedJobs(v) {
+		if !j.Succeeded.IsZero() {
+			rows = append(rows, concern{Tone: still, Text: say("job_succeeded_at", "job", j.Name, "time", j.Succeeded)})
+		}
+	}
+	return verdictView{concern: rows[0], Mark: state, Also: rows[1:]}
+}
+
 // callsDataReadable reports whether a verdict that is not safe still says that no data is lost.
 func callsDataReadable(v status.Verdict) bool {
 	return slices.Contains([]status.Verdict{status.VerdictMissing, status.VerdictNoBackups, status.VerdictCutOff}, v)
@@ -96,20 +109,12 @@ func withoutTicks(rows []concern) []concern {
 	return rows
 }
 
-// hasStopped reports whether silent operators cost the vault its quorum, while all its data can be read.
-func hasStopped(f overview.Facts) bool {
-	isReadable := slices.Contains([]status.Verdict{status.VerdictMissing, status.VerdictReduced, status.VerdictNoBackups, status.VerdictUnknown}, f.Verdict)
-	isInUse := !f.Store.Alone && !f.Store.Elsewhere && !health.Has(f.Concerns, health.MovedOut)
-	lacksQuorum := !f.Voters.Accept() && f.Next.Kind == status.StepBringBack
-	return isReadable && isInUse && lacksQuorum
-}
-
 // stoppedConcern says what to do without a quorum. A recovered machine has no jobs that a move could run first.
 func stoppedConcern(v *vaultState, f overview.Facts) concern {
 	c := concern{Tone: bad, Text: say("backups_stopped", "able", f.Voters.Able, "operators", f.Voters.Members, "quorum", f.Voters.Quorum)}
 	c.Next, c.Buttons = say("backups_stopped_next", "names", f.Next.Names), []link{v.button("move")}
 	if health.Has(f.Concerns, health.MoveUnfinished) {
-		c.Text, c.Next = say("backups_moving"), say("move_unfinished_next")
+		c.Text, c.Next = say("backups_moving"), say("concern_move_unfinished_next")
 	} else if !f.Rights.CanAppend() {
 		c.Next, c.Buttons = say("backups_stopped_recovered", "names", f.Next.Names), nil
 	}
@@ -142,14 +147,13 @@ func unchecked(k knowledge) verdictView {
 }
 
 func nextForUnchecked(store situation.Store, err error) phrase {
-	plan := remedy.Plan{{Kind: "unreachable"}}
-	if errors.Is(err, replica.ErrNoRight) {
-		return say("next_locked_out")
-	}
-	if store.Alone {
+	outage := health.OutageOf(store, err)
+	plan := remedy.Plan{{Kind: remedy.Kind(outage)}}
+	switch outage {
+	case health.OutageLockedOut, health.OutageOther:
+		return sayPlan(plan)
+	case health.OutageDisks:
 		_, plan = store.Unreachable(err)
-	} else if denial.In(err) {
-		plan = remedy.Plan{{Kind: "refused"}}
 	}
 	return sayPlan(situation.WithCopies(plan, store.Leads()))
 }
@@ -164,7 +168,7 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 	if plan.Has(situation.KindOf(status.StepReplace)) && health.Has(f.Concerns, health.ChangeUrgent) {
 		c.Next = say("next_bring_back", "names", f.Next.Names) // the row of the change has the button
 	}
-	if health.Has(f.Concerns, health.DataLost) && f.Next.Kind != status.StepOtherCopy && len(f.Next.Leads) <= len(f.Copies) {
+	if f.IsLost {
 		c.Text = say("verdict_gone")
 	}
 	survives := say("cover_operators", "n", max(f.Withstands, 0))

@@ -74,6 +74,7 @@ func TestThePageHidesNoConcern(t *testing.T) {
 		}
 		found, f := flaw.Facts(), healthy().facts
 		f.Verdict, f.Concerns = found.Verdict(), found.Concerns()
+		f.OnlyHere.Kit = found.KitHere
 		if found.Unchecked != nil {
 			f.Unseen = []health.Part{health.PartDrills}
 		}
@@ -93,7 +94,7 @@ func TestThePageHidesNoConcern(t *testing.T) {
 
 func TestTheOnlyKitOnThisMachineIsNotGreen(t *testing.T) {
 	f := healthy().facts
-	f.Places, f.Guardians, f.Concerns = nil, nil, []overview.Concern{{Kind: health.KitHere}}
+	f.OnlyHere.Kit = true
 	if got := coverMark(f); got.Word.Key != "mark_needs_kit" {
 		t.Errorf("the mark is %+v", got)
 	}
@@ -117,7 +118,7 @@ func TestConcernsAreWordedInTheReadersLanguage(t *testing.T) {
 	for _, c := range got.Also {
 		keys = append(keys, c.Text.Key)
 	}
-	if want := "request_release in_trash source_is_overdue verdict_reduced weak_relays"; strings.Join(keys, " ") != want {
+	if want := "request_release in_trash source_is_overdue verdict_reduced concern_weak_relays"; strings.Join(keys, " ") != want {
 		t.Errorf("%v, not %s", keys, want)
 	}
 }
@@ -129,7 +130,7 @@ func TestAMissedJobTakesTheVerdictsPlace(t *testing.T) {
 	if err := jobs.OpenBook(m.cfg.Home.Dir).SetTimer("nightly", long); err != nil {
 		t.Fatal(err)
 	}
-	if got := m.verdictOf(m.vault("shop"), knowledge{Facts: f.facts, Have: true, Current: true}); got.Text.Key != "job_alarm_missed" || got.Tone == good {
+	if got := m.verdictOf(m.vault("shop"), knowledge{Facts: f.facts, Have: true, Current: true}); got.Text.Key != "concern_job_missed" || got.Tone == good {
 		t.Errorf("%+v", got)
 	}
 }

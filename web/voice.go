@@ -33,9 +33,10 @@ type phrase struct {
 	Key    string
 	Values language.Values
 
-	english string   // of a gloss: the whole text, which the key only sums up
-	refuses bool     // it says why a step was not taken
-	then    []phrase // the sentences that follow
+	english  string   // of a gloss: the whole text, which the key only sums up
+	fallback string   // the key for a kind that has no sentence
+	refuses  bool     // it says why a step was not taken
+	then     []phrase // the sentences that follow
 
 	step  remedy.Remedy // that it words; may be zero
 	steps remedy.Plan   // that have no button; each command that the sentences lack follows them
@@ -49,6 +50,11 @@ func say(key string, pairs ...any) phrase {
 		p.Values[fmt.Sprint(pairs[i])] = pairs[i+1]
 	}
 	return p
+}
+
+// sayKind words a kind that another process has named, with the key GROUP_KIND. An unknown one gets GROUP_other.
+func sayKind[Kind ~string](group string, kind Kind) phrase {
+	return phrase{Key: group + "_" + string(kind), fallback: group + "_other"}
 }
 
 // followedBy returns the phrase with another behind it.
@@ -126,7 +132,7 @@ func (v *voice) funcs(root string) template.FuncMap {
 		"plain": func(key string, pairs ...any) string { return v.text(say(key, pairs...)) },
 		"words": v.html, "text": v.text, "list": v.list, "span": v.span, "time": v.time, "day": v.day,
 		"size": webpage.Size, "name": foreign, "cause": plainly, "count": func(n int64) int { return int(n) },
-		"days": daysOf, "purpose": purposeOf, "todo": sayTodo,
+		"days": daysOf, "purpose": purposeOf, "todo": sayTodo, "byKind": byKind, "failure": sayCause, "whole": plainlyWhole,
 		"fields": func(w invite.Words) []string { return strings.Fields(string(w)) },
 	}
 }
@@ -178,6 +184,9 @@ func (v *voice) sequel(p phrase) []phrase {
 
 func (v *voice) resolve(p phrase) (string, language.Values) {
 	text, ok := v.Lookup(p.Key, p.Values)
+	if !ok && p.fallback != "" {
+		return v.resolve(say(p.fallback))
+	}
 	if ok && p.english != "" && v.Tag != language.English {
 		return v.resolve(say("glossed", "sentence", wholeText(text), "english", wholeText(p.english)))
 	}

@@ -3,6 +3,7 @@ package overview
 import (
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/app/space"
 	"holdfast/health"
 	"holdfast/health/situation"
@@ -25,6 +26,8 @@ type Facts struct {
 	Rights ledger.Rights
 
 	Verdict    status.Verdict
+	IsLost     bool // see health.Facts.IsLost
+	HasStopped bool // see health.Facts.HasStopped
 	Next       status.Step
 	Plan       remedy.Plan     // of the verdict, as status words it
 	Store      situation.Store `json:"-"` // the page looks at the folders whenever it words a step
@@ -68,16 +71,20 @@ type Facts struct {
 	Relayed, Relays []string      // operators that depend on relays, and those of the relays
 	Entrance        string        // the operator of the only open node, if it has no host name
 	Idle            []resume.Idle // jobs that ran by themselves on a lost machine
+	ExplainedJobs   []string      // whose failure a sudden loss stands for
 	LostVotes       int           // members that have lost their votes
 	LacksQuorum     bool          // for a change
 	NextForVotes    status.Step   // what gives them new ones
 	Unseen          []health.Part // what could not be checked, and so may hide an alarm
 
-	Warnings []string // of the library, in English
+	Warnings []messages.Warning // of the library
 }
 
 // Concern is one thing that needs a person.
 type Concern = concern.Concern
+
+// ConcernKind says what sort of thing that is.
+type ConcernKind = concern.Kind
 
 // Due is one thing that has happened to an operator.
 type Due struct {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/app/messages"
 	"holdfast/app/space"
 	"holdfast/health"
 	"holdfast/health/situation"
@@ -39,7 +40,7 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 		return Facts{}, err
 	}
 	for _, doubt := range standing.Doubts() {
-		g.warn(g.choose(doubt, "too few disks have answered to be sure that no newer snapshot exists"))
+		g.warnAs(messages.WarnNewerBackups, g.choose(doubt, "too few disks have answered to be sure that no newer snapshot exists"))
 	}
 	g.s = s
 	found := health.Gather(ctx, s, standing)
@@ -68,6 +69,7 @@ func (g *gathering) addData(found health.Facts) {
 	st := found.Status
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
 	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st, found.Store)
+	g.IsLost, g.HasStopped = found.IsLost(), found.HasStopped()
 	g.Places, g.Voters = st.Places, st.Voters
 	g.OnlyHere, g.Plan = st.OnlyHere, found.Headline().Plan()
 	for _, left := range oldvault.Behind(g.s.Replica) {
@@ -93,6 +95,7 @@ func (g *gathering) addData(found health.Facts) {
 
 func (g *gathering) addConcerns(found health.Facts) {
 	g.Concerns, g.LacksQuorum = found.Concerns(), found.LacksQuorum()
+	g.ExplainedJobs = found.ExplainedJobs()
 	g.Relayed, g.Relays = found.Relayed()
 	g.Entrance, g.Idle = found.Status.Reach.Entrance, found.Idle
 	g.LostVotes, g.NextForVotes = len(found.Status.Voters.Lost), found.Status.NextForVotes(found.Standing)
@@ -114,7 +117,7 @@ func (g *gathering) addConcerns(found health.Facts) {
 	for _, p := range health.Parts() {
 		if err := found.Unchecked[p]; err != nil {
 			g.Unseen = append(g.Unseen, p)
-			g.warn(g.choose(failure.Reword(err.Error(), err), failure.RewordForDisks(err.Error(), err)))
+			g.warnAs(messages.WarnUnchecked, g.choose(failure.Reword(err.Error(), err), failure.RewordForDisks(err.Error(), err)))
 		}
 	}
 }
@@ -127,11 +130,14 @@ func (g *gathering) choose(network, disks string) string {
 	return network
 }
 
-func (g *gathering) warn(text string) {
+func (g *gathering) warn(text string) { g.warnAs("", text) }
+
+func (g *gathering) warnAs(kind messages.WarningKind, text string) {
+	w := messages.Warning{Kind: kind, Message: text}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.Warnings) < mostWarnings && !slices.Contains(g.Warnings, text) {
-		g.Warnings = append(g.Warnings, text)
+	if len(g.Warnings) < mostWarnings && !slices.Contains(g.Warnings, w) {
+		g.Warnings = append(g.Warnings, w)
 	}
 }
 

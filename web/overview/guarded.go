@@ -92,7 +92,10 @@ func (g Guarded) visit(ctx context.Context) (v *visit.Visit, heard func() []stri
 	return v, func() (all []string) {
 		notes.mu.Lock()
 		defer notes.mu.Unlock()
-		all, notes.Warnings = notes.Warnings, nil
+		for _, w := range notes.Warnings {
+			all = append(all, w.Message)
+		}
+		notes.Warnings = nil
 		return all
 	}, err
 }

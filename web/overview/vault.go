@@ -49,8 +49,7 @@ func (v Vault) synced(ctx context.Context, o local.Options) (*vault.Session, pol
 
 // Loss is what would become of a vault without some operators.
 type Loss struct {
-	Verdict           status.Verdict
-	Unsure            bool // newer snapshots or writes may exist
+	Fate              health.Fate
 	Snapshots, Broken int
 	Buckets           bool // objects of them would be lost
 	Withstands        int
@@ -75,9 +74,8 @@ func (v Vault) WhatIf(ctx context.Context, operators []string) (Loss, error) {
 		return Loss{}, err
 	}
 	best, helps := health.Fallback(health.CountCopies(s, &l.After), l)
-	f := l.After.Findings(standing)
 	out := Loss{
-		Verdict: f.Verdict(), Unsure: f.Doubt != nil, Places: l.After.Places,
+		Fate: health.FateOf(l, l.After.Findings(standing)), Places: l.After.Places,
 		Snapshots: l.Snapshots, Broken: len(l.Broken), Buckets: l.Buckets, Withstands: l.After.Withstands, Backups: l.After.AcceptsBackups(),
 	}
 	if helps {
