@@ -69,8 +69,8 @@ func TestBadDaysInABrowser(t *testing.T) {
 }
 
 // loneOwner is a person whose store ends with the test.
-func (s *story) loneOwner(name string) *person {
-	p := s.person(name)
+func (s *story) loneOwner(name string, wrapper ...string) *person {
+	p := s.person(name, wrapper...)
 	s.Cleanup(func() {
 		p.stop()
 		_ = p.command("store", "stop").Run() // a machine that is lost has no store
@@ -114,4 +114,7 @@ func (p *person) losesACopy() {
 	p.sees("off-site copy")
 	p.opens("vault/shop/", "cannot be relied on")
 	p.shoot("copy-lost")
+	p.opens("vault/shop/do/offsite-run", "off-site copy")
+	p.press("#go", nil, "the disk is away")
+	p.seesNothingGreen("copy-away")
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -44,6 +45,7 @@ type person struct {
 	name, user, home, url string
 	nodeDir               string
 	stop                  func()
+	pid                   int // of holdfast ui
 }
 
 // form is the values of fields by their names.
@@ -72,11 +74,11 @@ func (s *story) installProgram() {
 	s.write(filepath.Join(s.dir, "bin", "crontab"), []byte("#!/bin/sh\nif [ \"$1\" = -l ]; then cat \"$HOME/crontab\"; else cat >\"$HOME/crontab\"; fi\n"))
 }
 
-func (s *story) person(name string) *person {
+func (s *story) person(name string, wrapper ...string) *person {
 	p := &person{story: s, name: name, user: filepath.Join(s.dir, "people", name)}
 	p.home = filepath.Join(p.user, "holdfast")
 	p.nodeDir = filepath.Join(p.home, "node")
-	return p.start()
+	return p.start(wrapper...)
 }
 
 // operator is the person who runs a node of a test network.
@@ -85,14 +87,21 @@ func (s *story) operator(net *testnet.Network, node string) *person {
 	return p.start()
 }
 
-func (p *person) start() *person {
+// start runs holdfast ui, as the last arguments of a wrapper if there is one.
+func (p *person) start(wrapper ...string) *person {
 	s := p.story
 	s.write(filepath.Join(p.user, "crontab"), nil)
 	c := p.command("ui", "--no-open", "--language", "en", "--dir", p.nodeDir)
+	if len(wrapper) > 0 {
+		wrapped := exec.Command(wrapper[0], slices.Concat(wrapper[1:], c.Args)...)
+		wrapped.Dir, wrapped.Env, wrapped.Stderr = c.Dir, c.Env, s.Output()
+		c = wrapped
+	}
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := c.StdoutPipe()
 	s.must(err)
 	s.must(c.Start())
+	p.pid = c.Process.Pid
 	p.stop = sync.OnceFunc(func() {
 		_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL) // with what it has started
 		_ = c.Wait()

@@ -24,7 +24,7 @@ import (
 )
 
 // Three guardians accept, the vault is set up and backed up, an employee asks to delete everything, the mail
-// arrives, a guardian vetoes; the machine is lost, and two guardians help to recover. All but the employee use the page.
+// arrives, a guardian vetoes, and the owner a second request; the machine is lost, and two guardians help to recover. All but the employee use the page.
 func TestTheStoryInABrowser(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, "it starts a dozen processes and a browser; TestThePageOnRealNodes runs the same server")
@@ -82,6 +82,8 @@ func TestTheStoryInABrowser(t *testing.T) {
 	s.press("#check", nil, "Vetoed")
 	owner.opens("vault/Shop/people", "Guardians")
 	s.press("#check", nil, "Told by mail through")
+
+	owner.vetoes(string(kit))
 
 	owner.losesTheMachine()
 	s.must(os.RemoveAll(shop))
@@ -168,6 +170,20 @@ func (p *person) setsUp(times form) {
 	if table, _ := os.ReadFile(filepath.Join(p.user, "crontab")); !bytes.Contains(table, []byte("30 3 ")) {
 		p.Errorf("no backup is scheduled:\n%s", table)
 	}
+}
+
+// vetoes a further request with the kit, from the overview. A mistyped word stops nothing.
+func (p *person) vetoes(kit string) {
+	p.runs(14, "forget", "latest", "--apply", "--reason", "once more")
+	p.opens("vault/Shop/", "Guardians")
+	p.follow("Veto the request", "None would remain.")
+	p.sees("once more")
+	p.shoot("owner-veto")
+	p.press("#go", form{"kit": "abandon ability"}, "This is not a kit")
+	p.press("#go", form{"kit": kit}, "You have vetoed the request")
+	p.shoot("owner-vetoed")
+	p.opens("vault/Shop/deletions", "once more")
+	p.pressUntil("#check", nil, `[...document.querySelectorAll("main .mark")].filter(m => m.innerText == "Vetoed").length == 2`)
 }
 
 func (p *person) helps(heir *person) {
