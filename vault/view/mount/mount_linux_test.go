@@ -86,6 +86,20 @@ func TestTools(t *testing.T) {
 	}
 }
 
+// The kernel remembers a link's target for as long as its inode lives.
+func TestLatestFollowsANewSnapshot(t *testing.T) {
+	var v treetest.Vault
+	v.Add(v.File("f", "old"))
+	tr := v.Serve(t)
+	mounted(t, tr, Options{})
+	expect(t, "cat mnt/latest/f", "old")
+	v.Add(v.File("f", "new"))
+	if err := tr.Refresh(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, "ls mnt >/dev/null; cat mnt/latest/f", "new") // a listing renews the names at once
+}
+
 func TestWhatCannotBeReadIsEIO(t *testing.T) {
 	var v treetest.Vault
 	lost := v.Dir("lost", v.File("z"))

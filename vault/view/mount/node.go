@@ -62,18 +62,19 @@ func (n *node) lifetime() time.Duration {
 	return time.Hour
 }
 
-// number returns a child's inode number. Hard links within a snapshot share one, and a name that has come
-// to mean another snapshot gets a new one.
+// number returns a child's inode number. Hard links within a snapshot share one. A name that has come to mean
+// another snapshot or another target gets a new one, since the kernel never reads a link twice.
 func (n *node) number(e tree.Entry) uint64 {
 	id := struct {
-		in             uint64
-		name, snapshot string
-		link           [32]byte
+		in                     uint64
+		name, snapshot, target string
+		link                   [32]byte
 	}{in: n.StableAttr().Ino, name: e.Name}
 	if e.Node.Linked() {
 		id.in, id.name, id.link = n.top, "", e.Node.HardLinkKey()
 	} else if s := e.Follow().Snapshot; s != nil && n.entry.Snapshot == nil {
 		id.snapshot = s.ID()
+		id.target = string(e.Node.Target)
 	}
 	return maphash.Comparable(n.seed, id)>>1 + 2 // 0, 1 and the highest are reserved
 }

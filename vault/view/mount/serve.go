@@ -71,6 +71,7 @@ func fuseOptions(o Options) *fs.Options {
 		MountOptions: fuse.MountOptions{
 			FsName: "holdfast", Name: "holdfast", Options: flags, AllowOther: o.AllowOther, EnableAcl: o.AllowOther,
 			DirectMount: true, DisableSplice: true, Logger: log.New(io.Discard, "", 0),
+			EnableSymlinkCaching: true, // otherwise each path through latest costs a request
 		},
 	}
 }
