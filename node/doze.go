@@ -69,7 +69,11 @@ func (n *Node) probeDisks(ctx context.Context) error {
 		return nil
 	}
 	defer n.unprobed.Store(false)
-	return n.volume.ProbeDisks(ctx)
+	err := n.volume.ProbeDisks(ctx)
+	if n.onProbe != nil {
+		n.onProbe(n.diskFault())
+	}
+	return err
 }
 
 // hasFreshProbe makes up for the probes that were left out, and reports whether the disks have answered.

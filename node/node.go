@@ -52,7 +52,8 @@ type Options struct {
 
 	Accounts *diskshare.Accounts // of free space, which the seats of a store share; nil for any other node
 
-	OnNews func() // see ledgerserver.Server; may be nil
+	OnNews  func()            // see ledgerserver.Server; may be nil
+	OnProbe func(fault error) // is told after each probe why the main disk takes no writes, or nil; may be nil
 
 	// LocalSockets lets programs of the node's user on this machine move shards without TLS and TCP.
 	LocalSockets bool
@@ -126,6 +127,7 @@ type Node struct {
 	doze     *bg.Doze    // nil unless the node is a seat that may sleep
 	unprobed atomic.Bool // the last probe was left out
 	onNews   func()
+	onProbe  func(fault error)
 
 	accounts  *diskshare.Accounts
 	examining fan.LongLock
@@ -142,6 +144,7 @@ type Node struct {
 func Open(ctx context.Context, dir string, o Options) (*Node, error) {
 	n := &Node{dir: dir, now: o.Now, log: o.Log, orders: o.Orders, registry: prometheus.NewRegistry()}
 	n.accounts, n.onNews, n.doze = o.Accounts, o.OnNews, bg.DozeOf(ctx)
+	n.onProbe = o.OnProbe
 	if o.LocalSockets {
 		n.local = []string{shardrpc.Protocol}
 	}

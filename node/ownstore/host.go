@@ -163,6 +163,7 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 	n, err := node.Open(ctx, l.NodeDir(seat), node.Options{
 		Now: s.Now, Log: log, Home: s.Home, Orders: s.ordersOf(l, seat), Accounts: r.accounts,
 		LocalSockets: true, OnNews: s.noteNews,
+		OnProbe: func(fault error) { s.noteFailure(seat, fault) }, // to a client, a failing disk looks like a full one
 	})
 	if err != nil {
 		cancel()
@@ -179,6 +180,7 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 		r.node.Store(nil)
 		cancel()
 		running.Wait()
+		s.noteFailure(seat, nil) // the next start judges the disk anew
 		if checkFolderWithin(l, l.FolderOf(seat), stall.Glance) == nil {
 			s.noteStamp(l, seat, r.stamp)
 		}

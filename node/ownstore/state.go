@@ -19,14 +19,14 @@ import (
 // errStarting is the state of a seat that is expected to answer soon.
 var errStarting = errors.New("is not running")
 
-// noteFailure tells other processes why a seat does not start. Nil takes that back.
+// noteFailure tells other processes why a seat does not start, or why its disk takes no writes. Nil takes that back.
 func (s Store) noteFailure(seat seats.Seat, err error) {
 	if err == nil {
 		_ = seats.NoteFailure(s.Home, seat, nil) // there is usually none
 		return
 	}
 	if s.failureOf(seat) != err.Error() {
-		s.log().Error("a seat cannot start", "seat", seat.Name(), "error", err)
+		s.log().Error("a seat does not work", "seat", seat.Name(), "error", err)
 		unwritten := seats.NoteFailure(s.Home, seat, err) // without it, commands wait longer
 		if unwritten != nil && diskspace.IsFull(err) {
 			_ = linkguard.WriteFile(seats.FailureFile(s.Home, seat), nil, 0o600) // an empty file needs no block
@@ -58,7 +58,7 @@ func (s Store) Check(ctx context.Context, l seats.Layout, seat seats.Seat) error
 	case isHeld(s.file(pauseLock(seat))):
 		return fmt.Errorf("%s is stopped while another command changes the store", who)
 	case s.failureOf(seat) != "":
-		return fmt.Errorf("%s cannot start: %s", who, s.failureOf(seat))
+		return fmt.Errorf("%s does not work: %s", who, s.failureOf(seat))
 	}
 	return fmt.Errorf("%s %w", who, errStarting)
 }

@@ -21,7 +21,7 @@ const (
 	noteLimit  = 64 << 10
 )
 
-// FailureFile holds why a seat does not start, while that is so.
+// FailureFile holds why a seat does not start, or why its disk takes no writes, while that is so.
 func FailureFile(home string, s Seat) string {
 	return filepath.Join(HomeDir(home), s.Name()+".failure")
 }
