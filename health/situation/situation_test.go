@@ -60,10 +60,6 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		}, "are missing", "--start-over"},
 		{func(_ string, l seats.Layout) error { return os.Remove(l.NodeDir(l.Seats[1])) }, "lost its files", "store replace"},
 		{func(home string, _ seats.Layout) error { return seats.NoteUnseen(home, []string{"b"}) }, "service cannot reach", "store stop --remove-service"},
-		{func(_ string, l seats.Layout) error { // its name is there, and it cannot be opened
-			mark := l.Folders[1].Mark()
-			return errors.Join(os.Remove(mark), os.Symlink(mark, mark))
-		}, "cannot be used", "store replace"},
 		{fails(syscall.EACCES), "no permission", "the user who made the store"},
 		{fails(linkguard.ErrForeignLink), "another user's link", "chown -h root"},
 		{fails(syscall.EROFS), "read-only file system", "correct that"},

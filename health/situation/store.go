@@ -1,7 +1,6 @@
 package situation
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -9,7 +8,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/diskspace"
-	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/stall"
 	"holdfast/ledger"
 	"holdfast/placement/holdings"
@@ -167,7 +165,7 @@ func reach(l seats.Layout, f seats.Folder) (_ Fault, why string) {
 	_, err := os.Lstat(f.Mark())
 	switch {
 	case err == nil:
-		return opens(f)
+		return "", ""
 	case errors.Is(err, fs.ErrPermission):
 		return Denied, ""
 	case !errors.Is(err, fs.ErrNotExist):
@@ -179,20 +177,6 @@ func reach(l seats.Layout, f seats.Folder) (_ Fault, why string) {
 		}
 	}
 	return Missing, ""
-}
-
-// opens finds a file system that has shut down after a disk's error. It still shows its names and its free space.
-// Nothing is read, so a disk that sleeps does not wake.
-func opens(f seats.Folder) (_ Fault, why string) {
-	mark, err := linkguard.Open(f.Mark())
-	if err == nil {
-		_ = mark.Close() // nothing was written
-		return "", ""
-	}
-	if linkguard.IsDenied(err) { // the seats may run as another user, and else say so themselves
-		return "", ""
-	}
-	return Failing, cmp.Or(errors.Unwrap(err), err).Error()
 }
 
 // Faulty returns the folders that do not work.
