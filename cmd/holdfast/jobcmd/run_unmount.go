@@ -21,7 +21,7 @@ import (
 // This file holds the rule for a disk of the store that a job's hooks mount and unmount. The only moment at which
 // the job's services run and its disk is there lies inside the after hook, so that hook has to wait for the job.
 //
-// SPEC: When the `after` hook runs `store stop`, or `umount` on the store's disk, the job first finishes its work in the store.
+// SPEC: When the `after` hook runs `store stop`, or unmounts the store's disk, the job first finishes its work in the store.
 
 // workAfterFailure is how long a drill and the copies may keep the alarm of a failed backup waiting.
 const workAfterFailure = 10 * time.Minute
@@ -89,14 +89,14 @@ func (d *storeDisks) diskNames() (names []string) {
 	return names
 }
 
-// prepared returns the job with an after hook in which umount runs store stop before it takes a disk of the store.
+// prepared returns the job with an after hook that runs store stop before it unmounts a disk of the store.
 func (d *storeDisks) prepared(j jobs.Job) jobs.Job {
 	if d == nil || d.Program == "" || j.Value("after") == "" {
 		return j
 	}
 	h, _ := cli.Home() // watchStore has found it
 	stop := cli.EnvHome + "=" + shell.Quote(cli.Absolute(h.Dir)) + " " + shell.Words(d.Program, "store", "stop", "--quiet")
-	j, err := d.book.WrapUmount(j, d.diskNames(), stop)
+	j, err := d.book.WrapUnmounting(j, d.diskNames(), stop)
 	if err != nil {
 		d.Warn("job %s: %v", j.Name, err)
 	}
