@@ -66,6 +66,7 @@ var printers = map[string]string{
 	"store_run.go":        "the log, which visible.NewLog makes",
 	"shell.go":            "output of the command that the user gave",
 	"vault_quiz.go":       "prompts with nothing but a number",
+	"drill_waiting.go":    "output of this program as a child, which is visible already",
 }
 
 // A new way to a terminal past writef fails here.
