@@ -32,12 +32,16 @@ type Listing struct {
 	Claimed []string        `cbor:"claimed,omitempty"` // by its own last word
 	Source  string          `cbor:"source,omitempty"`  // the subnet of its last hello
 	Named   bool            `cbor:"named,omitempty"`   // by a configuration, a profile, a kit or a line
+
+	SlowUntil int64 `cbor:"slow,omitempty"` // ms; until when its round trips count as slow
 }
 
 // Equal reports whether two listings say the same.
 func (l Listing) Equal(other Listing) bool {
-	return l.Node == other.Node && l.Source == other.Source && l.Named == other.Named &&
-		slices.Equal(l.Proved, other.Proved) && slices.Equal(l.Claimed, other.Claimed)
+	isSameNode := l.Node == other.Node && l.Named == other.Named
+	isSameLine := l.Source == other.Source && l.SlowUntil == other.SlowUntil
+	hasSameAddrs := slices.Equal(l.Proved, other.Proved) && slices.Equal(l.Claimed, other.Claimed)
+	return isSameNode && isSameLine && hasSameAddrs
 }
 
 // How many nodes of the book are greeted that no configuration names: by a node at its start, and by a
@@ -104,6 +108,7 @@ func (h *Host) Listings() (all []Listing) {
 			continue
 		}
 		l := Listing{Node: n.Certificate.Node, Source: n.Source, Named: slices.Contains(h.booking.named, n.Certificate.Node)}
+		l.SlowUntil = h.slowUntil(l.Node)
 		if n.Proved != "" {
 			l.Proved = []string{n.Proved}
 		}

@@ -106,6 +106,9 @@ func (h *Host) addrsOf(p peer.ID, key ident.PublicKey) []ma.Multiaddr {
 	return slices.Concat(h.host.Peerstore().Addrs(p), parseAddrs(p, e.addrs()))
 }
 
+// errDialsQueued says that a dial has taken longer than one address may, so it was waiting behind others.
+var errDialsQueued = errors.New("there was no time for all addresses")
+
 // dial connects to a peer at the addresses that are known. It clears libp2p's backoff,
 // because the directory already notes which nodes have failed.
 func (h *Host) dial(ctx context.Context, p peer.ID) error {
@@ -116,6 +119,9 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 	if key, err := keyOf(p); err == nil {
 		e, _ := h.nodes.get(key)
 		info.Addrs = slices.Concat(parseAddrs(p, e.addrs()), parseAddrs(p, h.circuitsTo(key)))
+		if h.isListedSlow(key) {
+			defer h.trips.Insist()()
+		}
 	}
 	if s, ok := h.host.Network().(*swarm.Swarm); ok {
 		s.Backoff().Clear(p)
@@ -123,6 +129,7 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 	bounded, cancel := h.trips.Within(ctx, h.timing.reach)
 	defer cancel()
 	defer h.dialling.begin(p, cancel)()
+	begun := time.Now()
 	if err := h.connectTo(bounded, info); err != nil {
 		if ctx.Err() == nil && errors.Is(bounded.Err(), context.Canceled) {
 			return nil // see approach
@@ -132,6 +139,12 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 		}
 		if errors.Is(err, errRelayFull) {
 			return fmt.Errorf("%w: %w", ErrUnreachable, errRelayFull)
+		}
+		if time.Since(begun) >= h.timing.dial {
+			h.silences.note(p, h.Now())
+		}
+		if bounded.Err() != nil {
+			return fmt.Errorf("%w: %w (%v)", ErrUnreachable, errDialsQueued, err)
 		}
 		return fmt.Errorf("%w (%v)", ErrUnreachable, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	manet "github.com/multiformats/go-multiaddr/net"
 
@@ -203,7 +204,7 @@ func (h *Host) dialBack(ctx context.Context, s *stream, q dialBackRequest) dialB
 		return dialBackAnswer{Refused: "your address is not an IP address"}
 	}
 	a := dialBackAnswer{Observed: addr.Unmap().String(), Failures: make([]string, len(q.Ports))}
-	extra := h.extraToDial(ctx, p)
+	extra := h.extraToDial(ctx, s.Conn())
 	direct, cancel := context.WithTimeout(ctx, h.timing.reach+extra)
 	defer cancel()
 	var claims sync.WaitGroup
@@ -230,17 +231,15 @@ const lagsInDial = 3
 // grew with a third node's slow line, the asker would give up first, and never learn that it needs relays.
 //
 // SPEC: The limits of its direct dials grow only with its round trip to the requester.
-func (h *Host) extraToDial(ctx context.Context, p peer.ID) time.Duration {
-	if h.trips.Stretch() == 0 {
+func (h *Host) extraToDial(ctx context.Context, asker network.Conn) time.Duration {
+	if isNear(asker) {
 		return 0
 	}
-	begun := time.Now()
-	if _, err := h.greet(ctx, p, time.Nanosecond); err != nil {
+	begun := time.Now() // its queue may have filled only now
+	if _, err := h.greet(ctx, asker.RemotePeer(), time.Nanosecond); err != nil {
 		return 0
 	}
-	var between pace.Trips
-	between.Note(time.Since(begun))
-	return lagsInDial * between.Lag()
+	return lagsInDial * pace.LagOf(time.Since(begun))
 }
 
 // dialClaims dials a node where it says that it is, as whoever looks for it does. It is told

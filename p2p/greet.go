@@ -117,6 +117,7 @@ func (h *Host) admit(p peer.ID, n Node, conn string) Node {
 	before, _ := h.nodes.get(key)
 	known, first := h.nodes.put(n, conn, h.Now())
 	h.nodes.seenAt(key, n.Source)
+	h.silences.forget(p)
 	if h.News != nil && (before.State != known.State || !before.Until.Equal(known.Until)) {
 		h.News()
 	}

@@ -52,6 +52,7 @@ type Host struct {
 	memory    *memory
 	traffic   *conn.Traffic
 	trips     *pace.Trips
+	silences  *silences
 	queues    rpc.Queues
 
 	interfaces    func() []netip.Addr // this machine's addresses
@@ -118,6 +119,8 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 		nodes: nodes, dials: dials, news: newSignal(), lost: make(chan struct{}, 1), publisher: newPublisher(), memory: newMemory(),
 		handlers: make(map[string]network.StreamHandler), protected: make(map[peer.ID]ident.PublicKey),
 	}
+	h.silences = silencesOf(ctx)
+	h.trips.Follow(h.slowestTrip)
 	h.shelf = newShelf(maxStored, machine.Pick(8<<20, 16<<20, maxStoredBytes), placeOf(transport.ID()), h.ownerOf)
 	h.alive, h.die = context.WithCancel(sockets.On(context.Background(), s.machine))
 	transport.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConnect, DisconnectedF: h.onDisconnect})

@@ -7,6 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 )
 
 // Life returns when a byte last came from a node, and by when what was sent to it arrives at a fair rate.
@@ -29,14 +30,17 @@ func (h *Host) Life(node ident.PublicKey) (heard, due time.Time) {
 	return heard, due
 }
 
-// Lag returns how much later than usual a node's answers may come, by the round trips of its own hellos. It is 0 for
-// a node that has answered none, so a slow node makes no client wait for a dead one. It needs Config.Expects.
+// Lag returns how much later than usual a node's answers may come. Only its own round trips count, so a slow node
+// makes no client wait for a dead one. It needs Config.Expects.
 func (h *Host) Lag(node ident.PublicKey) time.Duration {
 	p, err := peerOf(node)
 	if err != nil {
 		return 0
 	}
-	return h.traffic.Lag(p)
+	if !h.admitted(p) && h.isListedSlow(node) {
+		return pace.LagOf(pace.LongTrip)
+	}
+	return max(h.traffic.Lag(p), pace.LagOf(h.tripTo(p)))
 }
 
 // Probe greets a node in the background, so that one that is alive sends something.

@@ -130,7 +130,11 @@ func (h *Host) senderFor(s network.Stream) *conn.Sender {
 	if isOverLoopback(s.Conn()) {
 		return nil
 	}
-	return h.traffic.Over(s.Conn()).Sender()
+	meter := h.traffic.Over(s.Conn())
+	if admit.IsRelayed(s.Conn()) {
+		return meter.CircuitSender(h.pingOver(s.Conn()))
+	}
+	return meter.Sender()
 }
 
 // Queues returns the queues in which the requests of all clients over this host wait.

@@ -172,7 +172,7 @@ func (s *surveyor) greet(ctx context.Context, p peer.ID, patient bool) {
 	bounded := ctx
 	if !patient {
 		var cancel context.CancelFunc
-		bounded, cancel = context.WithTimeout(ctx, s.h.timing.again)
+		bounded, cancel = context.WithTimeout(ctx, s.h.timing.again+lagsInDial*s.h.trips.Lag())
 		defer cancel()
 	}
 	n, vouched := s.h.vouchedFor(bounded, p)
@@ -193,8 +193,11 @@ func (s *surveyor) greet(ctx context.Context, p peer.ID, patient bool) {
 }
 
 func (h *Host) knownToFail(key ident.PublicKey) bool {
-	e, ok := h.nodes.get(key)
-	return ok && h.failedRecently(e)
+	if e, ok := h.nodes.get(key); ok && h.failedRecently(e) {
+		return true
+	}
+	p, err := peerOf(key)
+	return err == nil && h.Now().Sub(h.silences.of(p)).Abs() < h.timing.recent
 }
 
 // visitTable greets those that the look-up has met.

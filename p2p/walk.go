@@ -2,6 +2,7 @@ package p2p
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -223,9 +224,8 @@ func (w *walk) dial(ctx context.Context, p peer.ID, addrs []ma.Multiaddr) bool {
 	book := w.h.host.Peerstore()
 	for {
 		book.AddAddrs(p, addrs, peerstore.TempAddrTTL)
-		begun := time.Now()
 		err := w.h.dial(ctx, p)
-		if err == nil || ctx.Err() != nil || time.Since(begun) < w.h.timing.reach {
+		if !errors.Is(err, errDialsQueued) {
 			return err == nil
 		}
 		book.ClearAddrs(p)

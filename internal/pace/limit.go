@@ -26,6 +26,20 @@ func (t *Trips) ForAnswer(ctx context.Context, usual time.Duration) (context.Con
 	return newLimit(ctx, usual, tripsInAnswer, t)
 }
 
+// AfterFunc is time.AfterFunc for a wait that grows like the limit of a context from Within.
+func AfterFunc(ctx context.Context, usual time.Duration, f func()) (stop func()) {
+	var line *Trips
+	if l := limitOf(ctx); l != nil {
+		line = l.line.Load()
+	}
+	wait, cancel := newLimit(context.WithoutCancel(ctx), usual, tripsInWork, line)
+	stopWaiting := context.AfterFunc(wait, f)
+	return func() {
+		stopWaiting()
+		cancel()
+	}
+}
+
 // Heed says that the work under a context uses this line. All its limits then grow with the line's round trips.
 func (t *Trips) Heed(ctx context.Context) {
 	if m := Of(ctx); m != nil {

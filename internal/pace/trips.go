@@ -14,8 +14,10 @@ const (
 	// LongestStretch is the most that a limit grows.
 	LongestStretch = tripsInWork * LongTrip
 
-	usualTrip  = 250 * time.Millisecond // every limit has room for these
-	tripMemory = 2 * time.Minute
+	// TripMemory is how long a round trip counts.
+	TripMemory = 2 * time.Minute
+
+	usualTrip = 250 * time.Millisecond // every limit has room for these
 
 	tripsInWork   = 12 // a first request through a relay that must be dialled takes about ten
 	tripsInAnswer = 2  // a packet may be lost once
@@ -29,7 +31,21 @@ type Trips struct {
 	answered  time.Time // when any was
 	open      int       // questions without an answer yet
 	insisting int
+	standing  func() time.Duration // may be nil
 }
+
+// Follow adds the round trips of connections that stay open, over which no question is asked for minutes.
+// Slowest returns the slowest of them at the moment.
+func (t *Trips) Follow(slowest func() time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.standing = slowest
+}
+
+// LagOf returns what is added to the usual wait for one answer, if a round trip takes so long.
+func LagOf(trip time.Duration) time.Duration { return tripsInAnswer * excessOf(trip) }
+
+func excessOf(trip time.Duration) time.Duration { return max(min(trip, LongTrip)-usualTrip, 0) }
 
 // Ask notes a question to another machine. The caller calls ended, and only the first call counts.
 func (t *Trips) Ask() (ended func(answered bool)) {
@@ -68,21 +84,23 @@ func (t *Trips) Note(trip time.Duration) {
 	}
 }
 
-func isRemembered(at time.Time) bool { return time.Since(at) < tripMemory }
+func isRemembered(at time.Time) bool { return time.Since(at) < TripMemory }
 
 // Lag returns what is added now to the usual wait for one answer. Only measured round trips count.
-func (t *Trips) Lag() time.Duration {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return tripsInAnswer * t.excess()
-}
+func (t *Trips) Lag() time.Duration { return LagOf(t.slowestNow()) }
 
-// excess returns what the slowest round trip took beyond a usual one. The caller holds the lock.
-func (t *Trips) excess() time.Duration {
-	if !isRemembered(t.at) {
-		return 0
+// slowestNow returns the slowest round trip that counts.
+func (t *Trips) slowestNow() (trip time.Duration) {
+	t.mu.Lock()
+	standing := t.standing
+	if isRemembered(t.at) {
+		trip = t.slowest
 	}
-	return max(t.slowest-usualTrip, 0)
+	t.mu.Unlock()
+	if standing != nil {
+		trip = max(trip, standing())
+	}
+	return trip
 }
 
 // Stretch returns what is added now to the usual limit of work on this line.
@@ -95,9 +113,9 @@ func (t *Trips) stretch(trips int) time.Duration {
 	if t == nil {
 		return 0
 	}
+	extra := time.Duration(trips) * excessOf(t.slowestNow())
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	extra := time.Duration(trips) * t.excess()
 	tooFewAnswer := t.insisting > 0 || !isRemembered(t.answered)
 	if tooFewAnswer && t.open > 0 {
 		return max(extra, LongTrip)

@@ -20,15 +20,16 @@ func TestLimitsGrowOnlyWithSlowAnswersOrTooFew(t *testing.T) {
 		before func(*Trips)
 		want   time.Duration
 	}{
-		"no other machine is asked": {func(*Trips) {}, usual},
-		"none has answered":         {func(l *Trips) { l.Ask() }, usual + LongTrip},
-		"a dead one among others":   {func(l *Trips) { answerAfter(l, quick); l.Ask() }, usual},
-		"a dead one is needed":      {func(l *Trips) { answerAfter(l, quick); l.Ask(); l.Insist() }, usual + LongTrip},
-		"it is needed no more":      {func(l *Trips) { answerAfter(l, quick); l.Ask(); l.Insist()() }, usual},
-		"the first answer is late":  {func(l *Trips) { go answerAfter(l, LongTrip) }, time.Minute},
-		"one is slow":               {func(l *Trips) { answerAfter(l, 2250*time.Millisecond); answerAfter(l, quick) }, 27 * time.Second},
-		"one takes an hour":         {func(l *Trips) { answerAfter(l, time.Hour) }, time.Minute},
-		"one was slow long ago":     {func(l *Trips) { answerAfter(l, LongTrip); <-time.After(tripMemory) }, usual},
+		"no other machine is asked":  {func(*Trips) {}, usual},
+		"none has answered":          {func(l *Trips) { l.Ask() }, usual + LongTrip},
+		"a dead one among others":    {func(l *Trips) { answerAfter(l, quick); l.Ask() }, usual},
+		"a dead one is needed":       {func(l *Trips) { answerAfter(l, quick); l.Ask(); l.Insist() }, usual + LongTrip},
+		"it is needed no more":       {func(l *Trips) { answerAfter(l, quick); l.Ask(); l.Insist()() }, usual},
+		"the first answer is late":   {func(l *Trips) { go answerAfter(l, LongTrip) }, time.Minute},
+		"one is slow":                {func(l *Trips) { answerAfter(l, 2250*time.Millisecond); answerAfter(l, quick) }, 27 * time.Second},
+		"one takes an hour":          {func(l *Trips) { answerAfter(l, time.Hour) }, time.Minute},
+		"an open connection is slow": {func(l *Trips) { l.Follow(func() time.Duration { return 2250 * time.Millisecond }) }, 27 * time.Second},
+		"one was slow long ago":      {func(l *Trips) { answerAfter(l, LongTrip); <-time.After(TripMemory) }, usual},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -42,7 +43,12 @@ func TestLimitsGrowOnlyWithSlowAnswersOrTooFew(t *testing.T) {
 				work, end := context.WithCancel(inner)
 				defer end()
 				line.Heed(work)
+				waited := make(chan time.Duration)
+				defer AfterFunc(work, usual, func() { waited <- time.Since(begun) })()
 				<-work.Done()
+				if took := <-waited; took != c.want {
+					t.Errorf("the wait was %v, want %v", took, c.want)
+				}
 				if took := time.Since(begun); took != c.want {
 					t.Errorf("the limit was %v, want %v", took, c.want)
 				}
@@ -82,7 +88,7 @@ func TestOnlyMeasuredRoundTripsMakeALag(t *testing.T) {
 		expect(0)
 		line.Note(usualTrip + time.Second)
 		expect(2 * time.Second)
-		<-time.After(tripMemory)
+		<-time.After(TripMemory)
 		expect(0)
 	})
 }

@@ -119,6 +119,10 @@ type Sender struct {
 	of       *backlog
 	position int64 // where its last piece ends
 
+	window *window // nil unless the connection is a circuit
+	share  share
+	ping   Ping
+
 	until   atomic.Pointer[time.Time] // when it stops waiting; nil for never
 	ended   atomic.Bool
 	changed chan struct{}
@@ -130,6 +134,14 @@ func (m *Metered) Sender() *Sender {
 		return nil
 	}
 	return &Sender{of: &m.backlog, changed: make(chan struct{}, 1)}
+}
+
+// CircuitSender is Sender for a stream of a circuit. The circuit's window paces it, since the relay takes all at once.
+func (m *Metered) CircuitSender(ping Ping) *Sender {
+	if m == nil {
+		return nil
+	}
+	return &Sender{window: &m.window, ping: ping, changed: make(chan struct{}, 1)}
 }
 
 // SetDeadline tells of the stream's deadline for writes. Waits use half of the time, so they never cause a timeout.
@@ -165,6 +177,9 @@ func (s *Sender) Write(stream io.Writer, p []byte) (done int, err error) {
 	if s == nil {
 		return stream.Write(p)
 	}
+	if s.window != nil {
+		return s.writeInWindow(stream, p)
+	}
 	for done < len(p) && err == nil {
 		o := s.of.look(s.position)
 		if o.changed != nil && s.wait(o) {
@@ -177,13 +192,40 @@ func (s *Sender) Write(stream io.Writer, p []byte) (done int, err error) {
 	return done, err
 }
 
+func (s *Sender) writeInWindow(stream io.Writer, p []byte) (done int, err error) {
+	for done < len(p) && err == nil {
+		room, changed := s.window.room(&s.share)
+		if left := s.mayWait(); changed != nil && left > 0 {
+			select {
+			case <-changed:
+			case <-s.changed:
+			case <-time.After(left):
+			}
+			continue
+		}
+		var n int
+		n, err = stream.Write(p[done : done+min(len(p)-done, max(room, leastPiece))])
+		done += n
+		s.window.add(&s.share, n, s.ping)
+	}
+	return done, err
+}
+
+// mayWait returns for how long the stream may still wait.
+func (s *Sender) mayWait() time.Duration {
+	if s.ended.Load() {
+		return 0
+	}
+	if until := s.until.Load(); until != nil {
+		return time.Until(*until)
+	}
+	return math.MaxInt64
+}
+
 // wait returns when something may have changed. It reports false if the stream may not wait any longer.
 func (s *Sender) wait(o outlook) bool {
-	left := time.Duration(math.MaxInt64)
-	if until := s.until.Load(); until != nil {
-		left = time.Until(*until)
-	}
-	if left <= 0 || s.ended.Load() {
+	left := s.mayWait()
+	if left <= 0 {
 		return false
 	}
 	if !o.writing {

@@ -139,6 +139,7 @@ type Metered struct {
 	heard atomic.Int64 // when it has brought bytes last, as lineSigns.heard
 
 	backlog backlog
+	window  window // of a circuit
 
 	mu       sync.Mutex
 	patience time.Duration // of writes, as the last deadline left it; 0 is for ever

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/system/shell"
+	"holdfast/p2p"
 	"holdfast/vault/local"
 )
 
@@ -45,7 +46,7 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	ctx, done := thisstore.OnDemand(ctx, a)
+	ctx, done := thisstore.OnDemand(p2p.ShareSilences(ctx), a)
 	defer done()
 	ran, err := root.ExecuteContextC(ctx)
 	a.NoteKitFiles()

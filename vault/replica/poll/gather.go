@@ -26,7 +26,7 @@ type Wait struct {
 	Limit  time.Duration // how long to wait at all
 
 	// Beside is how many answers without error show that the members that are left hang: they
-	// have BesideOthers more, or three times what the others took. 0 is no bound.
+	// have BesideOthers more, or three times what the others took, and more on a slow line. 0 is no bound.
 	Beside int
 
 	// Absent reports a member that is known to be down. When enough have answered and only such
@@ -59,6 +59,7 @@ func Gather[T any](ctx context.Context, members []ledger.Member, w Wait, ask fun
 	good, begun := 0, time.Now()
 	for i, a := range fan.Out(members, answer) {
 		out[i] = a
+		delete(left, i)
 		if a.Err == nil {
 			good++
 		}
@@ -66,20 +67,30 @@ func Gather[T any](ctx context.Context, members []ledger.Member, w Wait, ask fun
 			round.Suffice()
 		}
 		if good == w.Enough && a.Err == nil {
-			grace := time.AfterFunc(w.Grace, cancel)
+			grace := time.AfterFunc(w.Grace+w.lagOf(left), cancel)
 			defer grace.Stop()
 		}
 		if good == w.Beside && a.Err == nil {
-			late := time.AfterFunc(max(BesideOthers, 3*time.Since(begun)), cancel)
-			defer late.Stop()
+			stop := pace.AfterFunc(ctx, max(BesideOthers, 3*time.Since(begun)), cancel)
+			defer stop()
 		}
-		delete(left, i)
 		if good >= w.Enough && w.Absent != nil && allAbsent(left, w.Absent) {
 			short := time.AfterFunc(AskGrace, cancel)
 			defer short.Stop()
 		}
 	}
 	return out
+}
+
+// tripsInGrace is how many answers a late member may still owe: its vote and its ack.
+const tripsInGrace = 2
+
+// lagOf returns how much longer than the grace some members may take, because their own round trips are slow.
+func (w Wait) lagOf(members map[int]ledger.Member) (lag time.Duration) {
+	for _, m := range members {
+		lag = max(lag, tripsInGrace*w.stragglers.Lag(m.Node))
+	}
+	return lag
 }
 
 func allAbsent(members map[int]ledger.Member, absent func(ledger.Member) bool) bool {

@@ -1,0 +1,87 @@
+package p2p
+
+import (
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/libp2p/go-yamux/v5"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/pace"
+	"holdfast/ledger"
+	"holdfast/p2p/conn"
+)
+
+// This file holds how a host knows that a node is slow before it asks that node anything. The muxer measures each open
+// connection every five minutes. A new program has no connection yet, so it goes by the address book.
+
+const (
+	// slowTrip is from when a node could be taken for one that hangs.
+	slowTrip = 500 * time.Millisecond
+	// slowStep rounds the times in the book, so that a slow node causes one write a minute.
+	slowStep = time.Minute
+)
+
+// tripOver returns the round trip of a connection; 0 if it stays on this machine, or is not measured yet.
+func tripOver(c network.Conn) time.Duration {
+	var session *yamux.Session
+	if isNear(c) || !c.As(&session) {
+		return 0
+	}
+	return session.RTT()
+}
+
+// pingOver returns the muxer's ping of a circuit. Its round trips count for that node alone.
+func (h *Host) pingOver(c network.Conn) conn.Ping {
+	return func(ended func(time.Duration)) {
+		var session *yamux.Session
+		isSent := c.As(&session) && h.work.run(func() {
+			trip, err := session.Ping()
+			if err == nil {
+				h.traffic.NoteTrip(c.RemotePeer(), trip)
+			}
+			ended(trip) // 0 after an error
+		})
+		if !isSent {
+			ended(0)
+		}
+	}
+}
+
+// tripTo returns the slowest round trip of the connections to a peer.
+func (h *Host) tripTo(p peer.ID) (trip time.Duration) {
+	for _, c := range h.host.Network().ConnsToPeer(p) {
+		trip = max(trip, tripOver(c))
+	}
+	return trip
+}
+
+// slowestTrip returns that of the connections to nodes. Any stranger can connect as a client, so those do not count.
+func (h *Host) slowestTrip() (trip time.Duration) {
+	for _, c := range h.host.Network().Conns() {
+		if over := tripOver(c); over > trip && h.dials.known(c.RemotePeer()).conn != "" {
+			trip = over
+		}
+	}
+	return trip
+}
+
+// slowUntil returns the Listing.SlowUntil of a node; 0 unless it is connected and slow. A client notes none, because
+// its own transfers fill its connections.
+//
+// SPEC: A node notes in the address book which connected nodes take over half a second for a round trip.
+func (h *Host) slowUntil(node ident.PublicKey) int64 {
+	p, err := peerOf(node)
+	if err != nil || !h.isNode() || h.tripTo(p) < slowTrip {
+		return 0
+	}
+	return ledger.Millis(h.Now().Truncate(slowStep).Add(slowStep + pace.TripMemory))
+}
+
+// isListedSlow reports whether the node of this machine has found another slow a moment ago.
+func (h *Host) isListedSlow(node ident.PublicKey) bool {
+	e, _ := h.nodes.get(node)
+	left := ledger.Time(e.listing.SlowUntil).Sub(h.Now())
+	return left > 0 && left <= slowStep+pace.TripMemory // the clock may have been set back
+}
