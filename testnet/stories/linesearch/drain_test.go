@@ -60,7 +60,7 @@ func (w *world) keepsMissedLog(leaver *shop, d *drain.Status) bool {
 // keepsCutCommit reports whether a drain waits only for the hour in which a commit may still be certified. A gateway that
 // stops gives its commit 25 seconds, and those are as few as five round trips behind a full queue.
 func (w *world) keepsCutCommit(d *drain.Status) bool {
-	if !w.owner.Line.Busy || !hasNoShard(d) {
+	if !w.wasCommitCut || !w.owner.Line.Busy || !hasNoShard(d) {
 		return false
 	}
 	return strings.Contains(d.Waits, "may be under way: vault "+w.vaults[w.owner])

@@ -49,22 +49,11 @@ func (w *world) perform(op operation) {
 	if w.timed.took > w.limit(l) {
 		w.Errorf("%s has taken longer than %v", op.name, w.limit(l))
 	}
-	mustPlaceAll := w.troubled == nil && !w.mayStartWithoutShop()
-	if mustPlaceAll && w.completed()+w.lacking() > completed {
+	if w.troubled == nil && w.completed()+w.lacking() > completed {
 		w.Errorf("%s has given up shards although all nodes are healthy", op.name)
 	}
 	w.heal() // also of what came after the timed part, such as a gateway's last commit
 	w.judgeStandings()
-}
-
-// mayStartWithoutShop reports whether a writer of the present operation cannot tell some shop from a dead one at first.
-// A full queue holds that shop's first byte for 750 ms at least, and a dead node is given up 250 ms after the others.
-func (w *world) mayStartWithoutShop() bool {
-	allWrite := w.op == "all-backups"
-	return slices.ContainsFunc(w.nodes(), func(s *shop) bool {
-		hasOtherWriter := allWrite || s != w.owner
-		return s.Line.Busy && hasOtherWriter
-	})
 }
 
 // measure times the main part of an operation, and lets its trouble strike meanwhile.

@@ -154,11 +154,21 @@ func (w *world) put() load {
 	g.Do(http.MethodPut, bucket, nil)
 	w.measure(func() {
 		w.request(g, http.MethodPut, w.film)
-		w.judgeResult(w.owner, g.Stop(), nil)
+		w.stop(g)
 	})
 	l := newLoad()
 	l.store(w.owner, w.filmShards())
 	return l
+}
+
+// stop ends the owner's gateway, and notes if it had no time for its last commit.
+func (w *world) stop(g *streettest.Gateway) {
+	r := g.Stop()
+	w.judgeResult(w.owner, r, nil)
+	if strings.Contains(r.Err, "stored but not committed") {
+		w.Logf("%s: the gateway has stopped before its commit", w.op)
+		w.wasCommitCut = true
+	}
 }
 
 // filmShards returns each first shop's part of the object. A sick node has none.
@@ -174,7 +184,7 @@ func (w *world) get() load {
 	w.forget(w.owner)
 	g := w.owner.Serve()
 	w.measure(func() { w.compareFilm(g) })
-	w.judgeResult(w.owner, g.Stop(), nil)
+	w.stop(g)
 	return w.reading(w.filmShards(), int64(w.object))
 }
 

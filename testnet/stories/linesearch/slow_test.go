@@ -75,6 +75,18 @@ func TestADeadNodeIsNotWaitedForAndANeededSlowOneIs(t *testing.T) {
 	})
 }
 
+// A new program cannot tell the slow shop from a dead one in time. The node on its machine can.
+func TestAShopWithAFullQueueGetsItsShards(t *testing.T) {
+	playFive(t, func(w *world) {
+		w.Shops[2].Machine.SetLine(busyLine)
+		time.Sleep(6 * time.Minute) // the nodes measure their connections every five
+		w.backUpMore()
+		if w.completed()+w.lacking() > 0 {
+			w.Error("the backup has given up shards")
+		}
+	})
+}
+
 // Those who dial the closed shop back have measured the slow round trips of the first one.
 func TestAClosedShopFindsRelaysBesideAFullQueue(t *testing.T) {
 	if os.Getenv(envPlays) == "" {

@@ -23,7 +23,7 @@ const (
 	firstBystander = 2
 	// dripRate is half of what the protocol's deadlines allow, in bytes a second.
 	dripRate = 2 << 10
-	// relaysSettle is ample time for a closed shop to find that out, and to reserve at relays.
+	// relaysSettle is ample time for a slow shop to join, and for a closed one to find that out and to reserve at relays.
 	relaysSettle = 3 * time.Minute
 )
 
@@ -41,6 +41,8 @@ type world struct {
 	friend   *friendShop
 	film     []byte // the S3 object
 
+	wasCommitCut bool // a gateway has said that it has stopped before its commit
+
 	op       string            // the name of the present operation
 	troubled *shop             // during it; may be nil
 	timed    measurement       // of it
@@ -54,7 +56,7 @@ func newWorld(s *streettest.Street, drawn story) *world {
 		vaults: map[*shop]string{}, kits: map[*shop]string{}, excused: map[*shop]bool{}, grudges: map[[2]*shop]bool{},
 	}
 	w.owner = s.Found(offer, drawn.lines[:drawn.shops]...)[0]
-	if drawn.hasRelays() {
+	if drawn.hasRelays() || drawn.longestTrip() > 0 {
 		time.Sleep(relaysSettle)
 	}
 	w.createVault(w.owner)
