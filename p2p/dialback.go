@@ -183,7 +183,7 @@ func (h *Host) serveDialBack(ctx context.Context, st Stream) {
 	}
 	a := h.dialBack(ctx, s, q)
 	a.V = dialBackVersion
-	if err := wire.Send(s, a); err != nil {
+	if err := answerDialBack(s, a, h.timing.hello); err != nil {
 		h.Log.Debug("answer dial-back", "peer", s.remote.Short(), "error", err)
 		s.Reset()
 	}
@@ -281,4 +281,12 @@ func dialFailure(err error) string {
 		return "no answer"
 	}
 	return "this node does not answer there"
+}
+
+// answerDialBack gives the answer its own time. On a slow line, the dials may have used up that of the stream.
+func answerDialBack(s *stream, a dialBackAnswer, limit time.Duration) error {
+	if err := s.SetWriteDeadline(time.Now().Add(limit + farExtra(s.Conn()))); err != nil {
+		return err
+	}
+	return wire.Send(s, a)
 }

@@ -102,6 +102,21 @@ func TestAClosedShopFindsRelaysBesideAFullQueue(t *testing.T) {
 	})
 }
 
+// Its router lets each dial back run out of time, and that time is long.
+func TestAClosedShopFindsRelaysBehindItsOwnFullQueue(t *testing.T) {
+	if os.Getenv(envPlays) == "" {
+		playApart(t, "-test.run=^"+t.Name()+"$")
+		return
+	}
+	slow := busyLine
+	slow.Queue, slow.Closed = 3*time.Second, true
+	streettest.Play(t, 1, func(s *streettest.Street) {
+		closed := s.Found(offer, usualLine, usualLine, slow)[2]
+		took := s.Await("relays", time.Second, 10*time.Minute, func() bool { return len(closed.NodeStatus().Reach.Relays) > 0 })
+		s.Logf("it has relays after %v", took)
+	})
+}
+
 // Each open shop dies in turn, so each relay of the closed one does.
 func TestARecoveryReachesAShopThroughItsOtherRelay(t *testing.T) {
 	playFive(t, func(w *world) {
