@@ -32,7 +32,7 @@ func (s *Server) showBuckets(w http.ResponseWriter, r *http.Request, v *vaultSta
 	view.Keys, err = s.keysOf(v)
 	view.Cause, view.KeysUnread = causeOf(view.Err), causeOf(err)
 	p := vaultPage(v, "buckets", "buckets", view)
-	p.Live, p.Age = liveQuick*2, view.age(v, s.now())
+	p.Live, p.Age = liveQuick*2, view.age(v.url, s.now())
 	s.render(w, r, p)
 }
 

@@ -50,7 +50,7 @@ type page struct {
 
 	Place string // the URL of its entry in the side bar
 	Tabs  []link
-	Age   *ageView // nil if the page shows no facts of a vault
+	Age   *ageView // nil if the page shows no facts that can grow old
 	Reads string   // the vault whose snapshots it shows; empty for none
 }
 
@@ -178,10 +178,10 @@ func (s *Server) factsPage(v *vaultState, k knowledge, tab string, body any) pag
 	return p
 }
 
-// age says how old an answer about a vault is.
-func (a answer[T]) age(v *vaultState, now time.Time) *ageView {
-	view := ageOf(a.At, now, a.Have, a.Have && a.Err == nil && now.Sub(a.At).Abs() < currentFor)
-	view.Busy, view.CheckURL = a.Busy, v.url+"/check"
+// age says how old an answer is. Its button posts to PLACE/check.
+func (a answer[T]) age(place string, now time.Time) *ageView {
+	view := ageOf(a.At, now, a.Have, a.isCurrent(now))
+	view.Busy, view.CheckURL = a.Busy, place+"/check"
 	return view
 }
 

@@ -178,14 +178,35 @@ func (s *Server) showGuardian(w http.ResponseWriter, r *http.Request) {
 			view.Trouble = append(view.Trouble, causeOf(err))
 		}
 	}
+	var looks []answer[overview.Docket]
 	for _, g := range all {
-		view.Vaults = append(view.Vaults, wardRow{g.Name, g.url + "/", s.docketOf(g).verdict(g.Name)})
+		g.docket.renewFor(r)
+		k := s.docketOf(g)
+		looks = append(looks, k.answer)
+		view.Vaults = append(view.Vaults, wardRow{g.Name, g.url + "/", k.verdict(g.Name)})
 	}
 	title := say("side_guarded")
 	if len(all) == 0 {
 		title = say("welcome_guard")
 	}
-	s.render(w, r, page{Template: "guardian", Title: title, Body: view, Place: s.root() + "/guard", Live: liveQuick})
+	s.render(w, r, page{Template: "guardian", Title: title, Body: view, Place: s.root() + "/guard", Live: liveQuick, Age: s.ageOfOldest(looks)})
+}
+
+// ageOfOldest is the age of the list of guarded vaults; nil if there are none.
+func (s *Server) ageOfOldest(looks []answer[overview.Docket]) *ageView {
+	if len(looks) == 0 {
+		return nil
+	}
+	oldest := slices.MinFunc(looks, func(a, b answer[overview.Docket]) int { return a.At.Compare(b.At) })
+	return oldest.age(s.root()+"/guard", s.now())
+}
+
+func (s *Server) checkWards(w http.ResponseWriter, r *http.Request) {
+	all, _ := s.wards() // the page says why
+	for _, g := range all {
+		g.docket.expire()
+	}
+	s.goBack(w, r)
 }
 
 func (s *Server) acceptInvitation(w http.ResponseWriter, r *http.Request) {

@@ -16,6 +16,7 @@ type keptView struct {
 	verdictView
 	Copies []keptCopy
 	Offer  []link
+	age    *ageView
 }
 
 type keptCopy struct {
@@ -30,16 +31,14 @@ func (s *Server) keeper() friend.Home { return friend.Home{Dir: s.cfg.Home.Dir, 
 func (s *Server) keepsCopies() bool { return s.keeper().KeepsCopies() }
 
 func (s *Server) keptView(wait time.Duration) keptView {
-	// With the period in the key, an answer from long ago is dropped instead of shown.
-	key := s.now().Truncate(currentFor).String()
 	survey := func(context.Context) (friend.Survey, error) { return s.keeper().Survey() }
-	a := s.kept.ask(s, question[friend.Survey]{key, keptEvery, survey}, wait).current()
-	view := keptView{Offer: []link{s.button("keep-copy")}}
+	a := s.kept.ask(s, question[friend.Survey]{every: keptEvery, work: survey}, wait).current()
+	view := keptView{Offer: []link{s.button("keep-copy")}, age: a.age(s.root()+"/kept", s.now())}
 	switch {
 	case a.Err != nil:
 		view.concern, view.Mark, view.Cause = concern{Tone: bad, Text: say("kept_unread")}, mark{bad, say("mark_unknown")}, causeOf(a.Err)
 		return view
-	case !a.Have:
+	case !a.isCurrent(s.now()):
 		view.concern = concern{Tone: still, Text: say("checking")}
 		return view
 	case len(a.Value.Holdings) == 0:
@@ -60,5 +59,12 @@ func (s *Server) keptView(wait time.Duration) keptView {
 }
 
 func (s *Server) showKept(w http.ResponseWriter, r *http.Request) {
-	s.render(w, r, page{Template: "kept", Title: say("kept_title"), Body: s.keptView(patience), Place: s.root() + "/kept", Live: liveSlow})
+	s.kept.renewFor(r)
+	view := s.keptView(patience)
+	s.render(w, r, page{Template: "kept", Title: say("kept_title"), Body: view, Place: s.root() + "/kept", Live: 2 * liveQuick, Age: view.age})
+}
+
+func (s *Server) checkKept(w http.ResponseWriter, r *http.Request) {
+	s.kept.expire()
+	s.goBack(w, r)
 }

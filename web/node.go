@@ -23,6 +23,7 @@ type nodeView struct {
 	Network participantsView
 	Backups []participantVault
 	Actions []link
+	age     *ageView
 }
 
 func (s *Server) hasNode() bool {
@@ -31,19 +32,17 @@ func (s *Server) hasNode() bool {
 }
 
 func (s *Server) nodeView(wait time.Duration) nodeView {
-	// With the period in the key, an answer from long ago is dropped instead of shown.
-	key := s.now().Truncate(currentFor).String()
-	a := s.node.ask(s, question[node.Status]{key, nodeEvery, func(ctx context.Context) (node.Status, error) {
+	a := s.node.ask(s, question[node.Status]{every: nodeEvery, work: func(ctx context.Context) (node.Status, error) {
 		ctx, cancel := context.WithTimeout(ctx, nodeLimit)
 		defer cancel()
 		return s.askNode(ctx, s.cfg.NodeDir)
 	}}, wait)
-	var view nodeView
+	view := nodeView{age: a.age(s.root()+"/node", s.now())}
 	switch {
 	case a.Err != nil:
 		view.concern, view.Mark, view.Cause = concern{Tone: bad, Text: say("node_down"), Next: say("next_node")}, mark{bad, say("mark_stopped")}, causeOf(a.Err)
 		return view
-	case !a.Have:
+	case !a.isCurrent(s.now()):
 		view.concern, view.Mark = concern{Tone: still, Text: say("node_asking")}, mark{still, say("mark_checking")}
 		return view
 	}
@@ -76,6 +75,8 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, http.StatusNotFound, say("no_node"), nil)
 		return
 	}
+	s.node.renewFor(r)
+	s.network.renewFor(r)
 	view := s.nodeView(patience)
 	view.Network, view.Actions = s.participants(), []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
 	if view.Status != nil && view.Status.Drain != nil {
@@ -88,5 +89,12 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 			view.Also = append([]concern{top}, view.Also...)
 		}
 	}
-	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: liveSlow})
+	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: 2 * liveQuick, Age: view.age})
+}
+
+func (s *Server) checkNode(w http.ResponseWriter, r *http.Request) {
+	s.node.expire()
+	s.network.expire()
+	s.leaving.expire()
+	s.goBack(w, r)
 }

@@ -31,6 +31,13 @@ func (a answer[T]) current() answer[T] {
 	return a
 }
 
+// isCurrent reports whether the value is recent, and no work has failed since.
+func (a answer[T]) isCurrent(now time.Time) bool {
+	age := now.Sub(a.At)
+	isRecent := age >= 0 && age < currentFor
+	return a.Have && a.Err == nil && isRecent
+}
+
 // question is slow work whose answer a page shows.
 type question[T any] struct {
 	key   string        // another key drops the answer, and stops the work on it

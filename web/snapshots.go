@@ -176,6 +176,6 @@ func (s *Server) showSnapshots(w http.ResponseWriter, r *http.Request, v *vaultS
 	p := vaultPage(v, "snapshots", "snapshots", snapshotsView{
 		searchForm{Action: v.url + "/files"}, pageOf(r, "skip", pageRows, all, func(e tree.Entry) snapshotRow { return v.snapshotRow(e.Snapshot) }), causeOf(v.tree.peek().Err), buckets,
 	})
-	p.Live, p.Age = liveSlow, v.tree.peek().age(v, s.now())
+	p.Live, p.Age = liveSlow, v.tree.peek().age(v.url, s.now())
 	s.render(w, r, p)
 }
