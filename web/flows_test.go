@@ -46,8 +46,12 @@ func TestRecoveryIsHonestAndKeepsTheWordsSecret(t *testing.T) {
 	} {
 		m := newMachine(t, nil).standIn(c[0]).serve()
 		m.ask("POST", m.url+"recover", url.Values{"kit": {words}, "target": {t.TempDir()}})
-		if body := m.until("recover", c[2]); !strings.Contains(body, "outcome "+c[1]) || strings.Contains(body, "abandon") {
+		body := m.until("recover", c[2])
+		if !strings.Contains(body, "outcome "+c[1]) || strings.Contains(body, "abandon") {
 			t.Errorf("%s:\n%s", c[0], body)
+		}
+		if keepsWords := strings.Contains(body, `name="kit"`); keepsWords != (c[1] == "bad") {
+			t.Errorf("%s: the field of the words stays: %t", c[0], keepsWords)
 		}
 		args, _ := os.ReadFile(m.cfg.Program + ".args")
 		if input, _ := os.ReadFile(m.cfg.Program + ".input"); string(input) != words || strings.Contains(string(args), "abandon") {

@@ -85,7 +85,8 @@ func (s *Server) showRecover(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	run := s.task(taskKey{kind: "recover"})
-	if view.Done = run != nil && run.Result.Text.Key == "recover_done"; len(waiting) > 0 && !view.Done {
+	view.Done = run != nil && endsRecovery(run.Result)
+	if len(waiting) > 0 && !view.Done {
 		s.recovery.looked.ask(s, question[struct{}]{every: lineEvery, work: func(ctx context.Context) (struct{}, error) {
 			fan.Map(waiting, 4, func(line string) error { return s.askHelper(ctx, line, false) }) // each line shows its trouble
 			return struct{}{}, nil
@@ -95,6 +96,12 @@ func (s *Server) showRecover(w http.ResponseWriter, r *http.Request) {
 		{URL: s.root() + "/recover", Text: say("recover_by_kit"), Current: !view.ByGuardians},
 		{URL: s.root() + "/recover?guardians", Text: say("recover_by_guardians"), Current: view.ByGuardians},
 	}})
+}
+
+// endsRecovery reports whether the files were written, with or without a warning. The form, and the kit's words in it,
+// stay only after a failure.
+func endsRecovery(result concern) bool {
+	return slices.Contains([]string{"recover_done", "recover_partly", "recover_after_loss"}, result.Text.Key)
 }
 
 func (s *Server) addHelper(w http.ResponseWriter, r *http.Request) {
