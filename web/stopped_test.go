@@ -32,6 +32,17 @@ func TestVaultWithoutAQuorumSaysThatBackupsHaveStopped(t *testing.T) {
 	}
 }
 
+func TestAVaultAtRiskSaysWhetherItTakesBackups(t *testing.T) {
+	for _, isRefusing := range []bool{false, true} {
+		f := onOwnDisks(healthy())
+		f.facts.Verdict, f.facts.IsRefusing = status.VerdictMissing, isRefusing
+		body := newMachine(t, []string{"shop"}, f).serve().until("vault/shop/", "at risk")
+		if strings.Contains(body, "No new backup is possible now.") != isRefusing {
+			t.Errorf("refusing %t:\n%s", isRefusing, body)
+		}
+	}
+}
+
 func TestSnapshotsLeadToTheNewVaultOfAnUnfinishedMove(t *testing.T) {
 	m := newMachine(t, []string{"shop", "shop-new"}, healthy(), empty())
 	h, move := m.cfg.Home, oldvault.Move{Stage: "copying", Name: "shop", NewName: "shop-new", Progress: oldvault.Progress{KitShown: true}}

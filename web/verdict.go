@@ -185,6 +185,10 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 		if f.Places != nil {
 			c.Text = coverText(f.Places)
 		}
+	case status.VerdictMissing:
+		if f.IsRefusing && !f.HasStopped { // stoppedConcern says it otherwise
+			c.Text = c.Text.followedBy(say("no_backup_now"))
+		}
 	case status.VerdictEmpty:
 		c.Tone = still
 	case status.VerdictReduced, status.VerdictUnknown:

@@ -28,6 +28,7 @@ type Facts struct {
 	Verdict    status.Verdict
 	IsLost     bool // see health.Facts.IsLost
 	HasStopped bool // see health.Facts.HasStopped
+	IsRefusing bool // no backup is possible now, for any cause
 	Next       status.Step
 	Plan       remedy.Plan     // of the verdict, as status words it
 	Store      situation.Store `json:"-"` // the page looks at the folders whenever it words a step

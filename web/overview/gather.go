@@ -70,6 +70,7 @@ func (g *gathering) addData(found health.Facts) {
 	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
 	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st, found.Store)
 	g.IsLost, g.HasStopped = found.IsLost(), found.HasStopped()
+	g.IsRefusing = !st.AcceptsBackups()
 	g.Places, g.Voters = st.Places, st.Voters
 	g.OnlyHere, g.Plan = st.OnlyHere, found.Headline().Plan()
 	for _, left := range oldvault.Behind(g.s.Replica) {
