@@ -148,6 +148,7 @@ func (p *Bar) Above(write func()) {
 		fmt.Fprintf(p.App.Err, "\x1b[%dA\x1b[J", p.rows(p.width()))
 	}
 	p.drawn = nil
+	p.startLine()
 	write()
 }
 
@@ -202,6 +203,7 @@ func (p *Bar) draw() {
 	if text := p.silence(all); text != "" {
 		lines = append(lines, longest(width-1, text, p.App.ErrTerms("nodes are silent", "no answer")))
 	}
+	p.startLine()
 	var b strings.Builder
 	if p.canErase() {
 		fmt.Fprintf(&b, "\x1b[%dA", p.rows(width))
@@ -215,12 +217,31 @@ func (p *Bar) draw() {
 	io.WriteString(p.App.Err, b.String())
 }
 
-// width is that of the terminal.
-func (p *Bar) width() int {
+// startLine leaves the line that another program may not have finished. A full row of spaces wraps only if it
+// begins after the first column, so it adds no empty line.
+func (p *Bar) startLine() {
+	if p.App.JSON || p.App.MayRedraw() {
+		return
+	}
+	if columns := p.columns(); columns > 0 {
+		fmt.Fprint(p.App.Err, strings.Repeat(" ", columns), "\r")
+	}
+}
+
+// columns is the width that the terminal reports; 0 if it reports none, or is no terminal.
+func (p *Bar) columns() int {
 	if f, ok := p.App.Err.(*os.File); ok {
-		if width, _, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
-			return max(width, narrowest)
+		if width, _, err := term.GetSize(int(f.Fd())); err == nil {
+			return width
 		}
+	}
+	return 0
+}
+
+// width is that of the bars.
+func (p *Bar) width() int {
+	if columns := p.columns(); columns > 0 {
+		return max(columns, narrowest)
 	}
 	return 80
 }
@@ -257,5 +278,6 @@ func (p *Bar) printLine() {
 	if text := p.silence(all); text != "" {
 		parts = append(parts, text)
 	}
+	p.startLine()
 	fmt.Fprintf(p.App.Err, "holdfast: %s\n", strings.Join(parts, "; "))
 }
