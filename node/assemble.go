@@ -88,6 +88,7 @@ func (n *Node) assemble() {
 
 		CheckDevices: n.revoked.Check,
 		OnClosed:     n.logs.Closed,
+		OnDiskError:  n.probeNow,
 	}
 	n.holders = shardrpc.NewClient(net, shardrpc.Limits{Background: true})
 	n.mender = upkeep.NewMender(upkeep.MenderConfig{Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Log: n.log, Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {

@@ -88,6 +88,13 @@ func (n *Node) hasFreshProbe(ctx context.Context) bool {
 	return n.probing.TriggerWait(ctx) == nil
 }
 
+// probeNow lets the node know of a disk's fault before the client that has met it asks for the cause.
+func (n *Node) probeNow(ctx context.Context) {
+	n.doze.Use()
+	n.unprobed.Store(true)
+	n.hasFreshProbe(ctx)
+}
+
 // doubtBeforeAct is the doubt of all that acts on the clock. A node that never sleeps has always just recorded the time.
 func (n *Node) doubtBeforeAct() error {
 	if n.doze == nil {

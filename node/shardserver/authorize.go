@@ -2,6 +2,7 @@ package shardserver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -17,6 +18,7 @@ import (
 	"holdfast/node/volume"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/probe"
 )
 
 // This file holds the one rule of who may use a shelf.
@@ -51,6 +53,9 @@ type Server struct {
 
 	// OnClosed, if not nil, is told that a log of a vault was closed. It must not block.
 	OnClosed func(vault ident.CID)
+
+	// OnDiskError, if not nil, is called before a request is refused for a disk's error that no probe has found yet.
+	OnDiskError func(ctx context.Context)
 }
 
 var _ shardrpc.Backend = (*Server)(nil)
@@ -270,10 +275,20 @@ func (s *session) look(ctx context.Context, f func(p *volume.Stores) error) erro
 			return err
 		}
 	}
-	return s.Volume.Use(ctx, func(p *volume.Stores) error {
+	err := s.Volume.Use(ctx, func(p *volume.Stores) error {
 		if err := s.allowed(p); err != nil {
 			return err
 		}
 		return f(p)
 	})
+	if s.OnDiskError != nil && isNewDiskError(err) {
+		s.OnDiskError(ctx)
+	}
+	return err
+}
+
+func isNewDiskError(err error) bool {
+	_, isKnown := errors.AsType[*probe.Fault](err)
+	kind := probe.KindOf(err)
+	return !isKnown && kind != 0 && kind != probe.Full
 }
