@@ -26,6 +26,7 @@ type vaultState struct {
 	backingUp sync.Mutex // the page runs one job at a time
 
 	facts   slot[overview.Facts]
+	resting slot[[]overview.Concern] // what needs no disk
 	loss    slot[overview.Loss]
 	tree    slot[*tree.Tree]
 	history slot[overview.History]

@@ -1,8 +1,10 @@
 package web
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"holdfast/health"
 	"holdfast/health/situation"
@@ -42,7 +44,7 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 // wholeVerdictOf puts the worst first. Only current facts without any alarm are called safe.
 func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
 	if rest, isResting := s.restOf(v); isResting {
-		return s.restingVerdict(v, rest)
+		return s.restingVerdict(v, k, rest)
 	}
 	k.Store = s.storeOf(v, k.Facts)
 	all, notes := s.concernsOf(v, k.Facts)
@@ -78,9 +80,14 @@ func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
 	return view
 }
 
-// restingVerdict reports only the jobs, as status does while a job keeps the disk unmounted.
-func (s *Server) restingVerdict(v *vaultState, rest concern) verdictView {
-	rows, _ := s.concernsOf(v, overview.Facts{})
+// restingVerdict reports only what needs no disk, as status does while a job keeps the disk unmounted.
+func (s *Server) restingVerdict(v *vaultState, k knowledge, rest concern) verdictView {
+	look := func(ctx context.Context) ([]overview.Concern, error) {
+		all, _ := health.WithoutDisks(ctx, s.cfg.Home, v.name, s.now()) // the others count beside a damaged record
+		return all, nil
+	}
+	found := v.resting.ask(s, question[[]overview.Concern]{every: renewal(nil), work: look}, time.Second)
+	rows, _ := s.concernsOf(v, overview.Facts{Concerns: found.Value, Copies: k.Copies})
 	state := mark{still, say("mark_resting")}
 	if len(rows) > 0 {
 		state = mark{rows[0].Tone, say("mark_attention")}

@@ -61,7 +61,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 
 func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics string) error {
 	if by, isAway := thisstore.UnmountedBy(a, a.VaultRef()); isAway {
-		return printUnmounted(a, by, exitCode)
+		return printUnmounted(ctx, a, by, exitCode)
 	}
 	s, standing, err := announce.SyncedOrNews(ctx, a, a.Options(), metrics)
 	if err != nil {
