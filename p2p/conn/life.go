@@ -17,6 +17,9 @@ const (
 	mostBacklog = 15 * time.Second
 )
 
+// thinRate is the rate below which that is too little. A line that is hardly faster than fairRate saves up no time.
+const thinRate = 2 * fairRate
+
 // life is what all connections to one peer have shown of it. A nil life notes nothing.
 type life struct {
 	mu    sync.Mutex
@@ -42,6 +45,20 @@ func (l *life) send(n int) {
 	now := time.Now()
 	backlog := max(l.due.Sub(now), -freeBacklog) + time.Duration(n)*time.Second/fairRate
 	l.due = now.Add(min(backlog, mostBacklog))
+}
+
+// waited takes in a write that has ended well. If it had to wait for a thin line, the peer's system is taking bytes,
+// and a whole buffer of them is still ahead of any probe.
+//
+// SPEC: Each piece of data that has waited for room in the system's buffer, and then left at under 64 KiB/s, earns the whole 15 seconds.
+func (l *life) waited(n int, took time.Duration) {
+	isThin := n >= bulkWrite && took > time.Duration(n)*time.Second/thinRate
+	if l == nil || !isThin {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.due = time.Now().Add(mostBacklog)
 }
 
 // KeepLives makes Life work. It is for a client, which meets few peers, and is called before the first connection.

@@ -196,9 +196,7 @@ func (m *Metered) Write(p []byte) (done int, err error) {
 	m.backlog.beginWrite()
 	defer m.backlog.endWrite()
 	if m.traffic.up == nil {
-		n, err := m.Conn.Write(p)
-		m.count(n)
-		return n, err
+		return m.write(p)
 	}
 	for done < len(p) {
 		piece := p[done:min(len(p), done+Piece)]
@@ -208,13 +206,23 @@ func (m *Metered) Write(p []byte) (done int, err error) {
 		if err := m.renew(); err != nil {
 			return done, err
 		}
-		n, err := m.Conn.Write(piece)
-		m.count(n)
+		n, err := m.write(piece)
 		if done += n; err != nil {
 			return done, err
 		}
 	}
 	return done, nil
+}
+
+// write hands bytes to the system, and counts them.
+func (m *Metered) write(p []byte) (int, error) {
+	begun := time.Now()
+	n, err := m.Conn.Write(p)
+	m.count(n)
+	if err == nil && !m.near {
+		m.life.waited(n, time.Since(begun))
+	}
+	return n, err
 }
 
 // count adds what must have left the machine: all but the last bytes.
