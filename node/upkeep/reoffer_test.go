@@ -58,8 +58,10 @@ func TestThePauseOfASegmentGrowsWithItsFailures(t *testing.T) {
 			t.Errorf("the pause is %v, not %v", got, seconds*time.Second)
 		}
 	}
-	if got := pauseOf(segmentOf{vault: b.Vault.ID()}, repair.ErrSources, true); got != retryMax {
-		t.Errorf("after a slow failure, the pause is %v", got)
+	for _, want := range []time.Duration{retryFirst, retryMax} {
+		if got := pauseOf(segmentOf{vault: b.Vault.ID()}, repair.ErrSources, true); got != want {
+			t.Errorf("after a slow failure, the pause is %v, not %v", got, want)
+		}
 	}
 	for _, want := range []time.Duration{retryFirst, retryMax} {
 		if got := pauseOf(segmentOf{segment: b.Vault.ID()}, repair.ErrSlow, true); got != want {

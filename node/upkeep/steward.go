@@ -299,11 +299,11 @@ type failure struct {
 // pauseAfter notes a failure, and returns how long its segment is left alone. The caller holds the lock.
 //
 // SPEC: After any other failure, the segment waits for 30 seconds. That doubles with each failure, up to ten minutes.
-// ... A slow failure costs the ten minutes at once, unless the repair only moves to the slow queue.
+// ... A slow failure costs the ten minutes at once, unless it is the segment's first.
 func (w *Steward) pauseAfter(at segmentOf, r repair.Result, longest time.Duration) time.Duration {
 	pause := min(max(2*w.failures[at].pause, retryFirst), longest)
-	changesQueue := errors.Is(r.Err, repair.ErrSlow) && w.failures[at].at.IsZero()
-	if r.Slow && !changesQueue {
+	isFirst := w.failures[at].at.IsZero() // an outage makes any job slow
+	if r.Slow && !isFirst {
 		pause = longest
 	}
 	w.failures[at] = failure{w.Now(), pause}
