@@ -76,10 +76,26 @@ func (w *world) heal() {
 	w.quickly(func() {
 		for _, s := range w.owners {
 			if w.lackingOf(s) > 0 {
-				s.Run("repair")
+				w.repairAsTold(s)
 			}
 		}
 	})
+}
+
+// repairAsTold runs repair. After a gateway's cut commit, that may ask for the gateway, and must succeed beside it.
+func (w *world) repairAsTold(s *shop) {
+	r := s.Try(w.Context(), "repair")
+	if r.Code == 0 {
+		return
+	}
+	asksForGateway := r.Code == exitBelowTarget && strings.Contains(r.Err, "hint: run holdfast serve s3 on")
+	if !asksForGateway || !w.wasCommitCut || s != w.owner {
+		w.Fatalf("%s: repair of %s exits with %d after %v\n%s%s", w.op, s.Name, r.Code, r.Took, r.Out, r.Err)
+	}
+	w.Logf("%s: %s is told to start the gateway", w.op, s.Name)
+	g := s.Serve()
+	s.Run("repair")
+	w.stop(g)
 }
 
 func (w *world) limit(l load) time.Duration {
