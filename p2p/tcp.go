@@ -49,7 +49,7 @@ type timedDialer struct {
 func (d timedDialer) DialContext(ctx context.Context, family, address string) (net.Conn, error) {
 	ctx, cancel := d.trips.ForAnswer(ctx, d.limit)
 	defer cancel()
-	ended := d.trips.Ask()
+	ended := d.trips.Dial(address)
 	c, err := d.ContextDialer.DialContext(ctx, family, address)
 	ended(err == nil && !conn.IsNear(c))
 	return c, err

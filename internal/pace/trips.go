@@ -1,6 +1,7 @@
 package pace
 
 import (
+	"maps"
 	"sync"
 	"time"
 )
@@ -17,7 +18,8 @@ const (
 	// TripMemory is how long a round trip counts.
 	TripMemory = 2 * time.Minute
 
-	usualTrip = 250 * time.Millisecond // every limit has room for these
+	usualTrip  = 250 * time.Millisecond // every limit has room for these
+	vainMemory = 30 * time.Second       // how long a dial counts that was waited for in vain
 
 	tripsInWork   = 12 // a first request through a relay that must be dialled takes about ten
 	tripsInAnswer = 2  // a packet may be lost once
@@ -30,8 +32,10 @@ type Trips struct {
 	at        time.Time // when that was measured
 	answered  time.Time // when any was
 	open      int       // questions without an answer yet
+	repeated  int       // open dials of addresses that were waited for in vain; not counted in open
 	insisting int
 	standing  func() time.Duration // may be nil
+	vain      map[string]time.Time // when a dial of each address has outlasted the longest round trip
 }
 
 // Follow adds the round trips of connections that stay open, over which no question is asked for minutes.
@@ -48,8 +52,42 @@ func LagOf(trip time.Duration) time.Duration { return tripsInAnswer * excessOf(t
 func excessOf(trip time.Duration) time.Duration { return max(min(trip, LongTrip)-usualTrip, 0) }
 
 // Ask notes a question to another machine. The caller calls ended, and only the first call counts.
-func (t *Trips) Ask() (ended func(answered bool)) {
-	t.count(&t.open, 1)
+func (t *Trips) Ask() (ended func(answered bool)) { return t.ask(&t.open) }
+
+// Dial is Ask for a new connection. A command dials a dead node for each of its questions.
+//
+// SPEC: An address that has had those seconds in vain does not get them again for 30 seconds, except in a second round.
+func (t *Trips) Dial(address string) (ended func(answered bool)) {
+	if t.wasInVain(address) {
+		return t.ask(&t.repeated)
+	}
+	begun, end := time.Now(), t.Ask()
+	return func(answered bool) {
+		if !answered && time.Since(begun) > LongTrip {
+			t.noteInVain(address)
+		}
+		end(answered)
+	}
+}
+
+func (t *Trips) wasInVain(address string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return time.Since(t.vain[address]) < vainMemory
+}
+
+func (t *Trips) noteInVain(address string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.vain == nil {
+		t.vain = map[string]time.Time{}
+	}
+	maps.DeleteFunc(t.vain, func(_ string, at time.Time) bool { return time.Since(at) >= vainMemory })
+	t.vain[address] = time.Now()
+}
+
+func (t *Trips) ask(open *int) (ended func(answered bool)) {
+	t.count(open, 1)
 	asked := time.Now()
 	var once sync.Once
 	return func(answered bool) {
@@ -57,7 +95,7 @@ func (t *Trips) Ask() (ended func(answered bool)) {
 			if answered {
 				t.Note(time.Since(asked))
 			}
-			t.count(&t.open, -1)
+			t.count(open, -1)
 		})
 	}
 }
@@ -116,8 +154,9 @@ func (t *Trips) stretch(trips int) time.Duration {
 	extra := time.Duration(trips) * excessOf(t.slowestNow())
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	tooFewAnswer := t.insisting > 0 || !isRemembered(t.answered)
-	if tooFewAnswer && t.open > 0 {
+	noneAnswers := t.open > 0 && !isRemembered(t.answered)
+	tooFewAnswer := t.open+t.repeated > 0 && t.insisting > 0
+	if noneAnswers || tooFewAnswer {
 		return max(extra, LongTrip)
 	}
 	return extra

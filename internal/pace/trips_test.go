@@ -92,3 +92,31 @@ func TestOnlyMeasuredRoundTripsMakeALag(t *testing.T) {
 		expect(0)
 	})
 }
+
+func TestADeadAddressGetsItsLongWaitOnceInAWhile(t *testing.T) {
+	const usual = 3 * time.Second
+	synctest.Test(t, func(t *testing.T) {
+		var line Trips
+		expect := func(address string, want time.Duration) {
+			t.Helper()
+			ctx, cancel := line.ForAnswer(t.Context(), usual)
+			defer cancel()
+			begun, ended := time.Now(), line.Dial(address)
+			<-ctx.Done()
+			ended(false)
+			if took := time.Since(begun); took != want {
+				t.Errorf("the dial of %s took %v, want %v", address, took, want)
+			}
+		}
+		expect("dead", usual+LongTrip)
+		again := time.After(vainMemory)
+		expect("dead", usual)
+		expect("other", usual+LongTrip)
+		end := line.Insist()
+		expect("dead", usual+LongTrip)
+		end()
+		expect("dead", usual)
+		<-again
+		expect("dead", usual+LongTrip)
+	})
+}
