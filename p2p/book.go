@@ -34,12 +34,13 @@ type Listing struct {
 	Named   bool            `cbor:"named,omitempty"`   // by a configuration, a profile, a kit or a line
 
 	SlowUntil int64 `cbor:"slow,omitempty"` // ms; until when its round trips count as slow
+	SlowTrip  int64 `cbor:"trip,omitempty"` // ms; how long they may take until then
 }
 
 // Equal reports whether two listings say the same.
 func (l Listing) Equal(other Listing) bool {
 	isSameNode := l.Node == other.Node && l.Named == other.Named
-	isSameLine := l.Source == other.Source && l.SlowUntil == other.SlowUntil
+	isSameLine := l.Source == other.Source && l.SlowUntil == other.SlowUntil && l.SlowTrip == other.SlowTrip
 	hasSameAddrs := slices.Equal(l.Proved, other.Proved) && slices.Equal(l.Claimed, other.Claimed)
 	return isSameNode && isSameLine && hasSameAddrs
 }
@@ -108,7 +109,7 @@ func (h *Host) Listings() (all []Listing) {
 			continue
 		}
 		l := Listing{Node: n.Certificate.Node, Source: n.Source, Named: slices.Contains(h.booking.named, n.Certificate.Node)}
-		l.SlowUntil = h.slowUntil(l.Node)
+		l.SlowUntil, l.SlowTrip = h.slowNote(l.Node)
 		if n.Proved != "" {
 			l.Proved = []string{n.Proved}
 		}

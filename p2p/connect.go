@@ -119,7 +119,7 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 	if key, err := keyOf(p); err == nil {
 		e, _ := h.nodes.get(key)
 		info.Addrs = slices.Concat(parseAddrs(p, e.addrs()), parseAddrs(p, h.circuitsTo(key)))
-		if h.isListedSlow(key) {
+		if h.listedTrip(key) > 0 {
 			defer h.trips.Insist()()
 		}
 	}

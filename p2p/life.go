@@ -37,8 +37,8 @@ func (h *Host) Lag(node ident.PublicKey) time.Duration {
 	if err != nil {
 		return 0
 	}
-	if !h.admitted(p) && h.isListedSlow(node) {
-		return pace.LagOf(pace.LongTrip)
+	if listed := h.listedTrip(node); listed > 0 && !h.admitted(p) {
+		return pace.LagOf(listed)
 	}
 	return max(h.traffic.Lag(p), pace.LagOf(h.tripTo(p)))
 }

@@ -67,21 +67,39 @@ func (h *Host) slowestTrip() (trip time.Duration) {
 	return trip
 }
 
-// slowUntil returns the Listing.SlowUntil of a node; 0 unless it is connected and slow. A client notes none, because
-// its own transfers fill its connections.
+// slowNote returns the SlowUntil and SlowTrip of a node's listing; zeros unless it is connected and slow. A client notes
+// none, because its own transfers fill its connections.
 //
 // SPEC: A node notes in the address book which connected nodes take over half a second for a round trip.
-func (h *Host) slowUntil(node ident.PublicKey) int64 {
+func (h *Host) slowNote(node ident.PublicKey) (until, trip int64) {
 	p, err := peerOf(node)
-	if err != nil || !h.isNode() || h.tripTo(p) < slowTrip {
-		return 0
+	if err != nil || !h.isNode() {
+		return 0, 0
 	}
-	return ledger.Millis(h.Now().Truncate(slowStep).Add(slowStep + pace.TripMemory))
+	allowed := tripToAllow(h.tripTo(p))
+	if allowed == 0 {
+		return 0, 0
+	}
+	return ledger.Millis(h.Now().Truncate(slowStep).Add(slowStep + pace.TripMemory)), allowed.Milliseconds()
 }
 
-// isListedSlow reports whether the node of this machine has found another slow a moment ago.
-func (h *Host) isListedSlow(node ident.PublicKey) bool {
+// tripToAllow returns the round trip to expect at worst of a node that has taken so long; 0 if that is not slow.
+// One measurement during a transfer must not make a backup wait long for a node that dies afterwards.
+//
+// SPEC: The machine's other programs allow such a node round trips of twice that time, rounded up to seconds, until it has said hello.
+func tripToAllow(measured time.Duration) time.Duration {
+	if measured < slowTrip {
+		return 0
+	}
+	return min((2*measured + time.Second - 1).Truncate(time.Second), pace.LongTrip)
+}
+
+// listedTrip returns the round trip to allow a node that the node of this machine has found slow a moment ago, or 0.
+func (h *Host) listedTrip(node ident.PublicKey) time.Duration {
 	e, _ := h.nodes.get(node)
 	left := ledger.Time(e.listing.SlowUntil).Sub(h.Now())
-	return left > 0 && left <= slowStep+pace.TripMemory // the clock may have been set back
+	if left <= 0 || left > slowStep+pace.TripMemory { // the clock may have been set back
+		return 0
+	}
+	return time.Duration(e.listing.SlowTrip) * time.Millisecond
 }

@@ -62,7 +62,9 @@ func combine(newer, older []p2p.Listing, proved int) (all []p2p.Listing) {
 		}
 		kept := &all[at]
 		kept.Named = kept.Named || l.Named
-		kept.SlowUntil = max(kept.SlowUntil, l.SlowUntil)
+		if l.SlowUntil > kept.SlowUntil {
+			kept.SlowUntil, kept.SlowTrip = l.SlowUntil, l.SlowTrip
+		}
 		for _, a := range l.Proved {
 			if len(kept.Proved) < proved && !slices.Contains(kept.Proved, a) {
 				kept.Proved = append(kept.Proved, a)
