@@ -83,10 +83,10 @@ func (w *world) heal() {
 }
 
 // repairAsTold runs repair. After a gateway's cut commit, that may ask for the gateway, and must succeed beside it.
-func (w *world) repairAsTold(s *shop) {
+func (w *world) repairAsTold(s *shop) (neededGateway bool) {
 	r := s.Try(w.Context(), "repair")
 	if r.Code == 0 {
-		return
+		return false
 	}
 	asksForGateway := r.Code == exitBelowTarget && strings.Contains(r.Err, "hint: run holdfast serve s3 on")
 	if !asksForGateway || !w.wasCommitCut || s != w.owner {
@@ -96,6 +96,7 @@ func (w *world) repairAsTold(s *shop) {
 	g := s.Serve()
 	s.Run("repair")
 	w.stop(g)
+	return true
 }
 
 func (w *world) limit(l load) time.Duration {

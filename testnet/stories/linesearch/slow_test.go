@@ -3,6 +3,7 @@
 package linesearch
 
 import (
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -84,6 +85,27 @@ func TestAShopWithAFullQueueGetsItsShards(t *testing.T) {
 		if w.completed()+w.lacking() > 0 {
 			w.Error("the backup has given up shards")
 		}
+	})
+}
+
+func TestTheStepThatRepairNamesFinishesACutCommit(t *testing.T) {
+	playFive(t, func(w *world) {
+		g, sick := w.owner.Serve(), w.Shops[2].Machine
+		g.Do(http.MethodPut, bucket, nil)
+		w.film = w.random(2 * mb)
+		sick.SetHangs(true)
+		g.Do(http.MethodPut, filmPath, w.film)
+		w.owner.Machine.SetCut(true)
+		w.stop(g)
+		w.owner.Machine.SetCut(false)
+		sick.SetHangs(false)
+		if !w.repairAsTold(w.owner) {
+			w.Error("repair has not asked for the gateway")
+		}
+		w.forget(w.owner)
+		g = w.owner.Serve()
+		w.compareFilm(g)
+		w.stop(g)
 	})
 }
 
