@@ -88,6 +88,20 @@ func TestAShopWithAFullQueueGetsItsShards(t *testing.T) {
 	})
 }
 
+// Six backups at once leave each so little of a downlink of 1 Mbit/s.
+func TestAShopWithAThinDownlinkGetsItsShards(t *testing.T) {
+	playFive(t, func(w *world) {
+		thin := usualLine
+		thin.Down = 20_000
+		w.Shops[2].Machine.SetLine(thin)
+		w.write(w.owner, "photos", 300_000)
+		w.backUpMore()
+		if w.completed()+w.lacking() > 0 {
+			w.Error("the backup has given up shards")
+		}
+	})
+}
+
 func TestTheStepThatRepairNamesFinishesACutCommit(t *testing.T) {
 	playFive(t, func(w *world) {
 		g, sick := w.owner.Serve(), w.Shops[2].Machine
