@@ -219,12 +219,16 @@ func (m *mornings) oneBurnsDown(burnt *shop) {
 	m.morningOf(4)
 	m.look(m.open[0], exit.Attention, `^network street: shop3 has missed a backup\n1 of 5 operators cannot be reached`)
 	m.allHaveHeard()
-	var told string
-	for _, day := range []int{5, 6} {
-		m.morningOf(day)
-		m.look(m.open[0], exit.Attention, `^network street: shop3 has stopped backing up`, `\nshop3 +SILENT +[34]d ago`)
-		told = m.allHaveHeard("node_alert")
-	}
+	m.morningOf(5) // after a weekend, the backup of this night would only be a little late
+	m.look(m.open[0], exit.Attention, `^network street: shop3 has missed a backup\n`, `\nshop3 +MISSED +3d ago`)
+	m.allHaveHeard()
+	m.restAllUntil(time.Now().Add(3 * time.Hour))
+	time.Sleep(7 * time.Minute)
+	m.look(m.open[0], exit.Attention, `^network street: shop3 has stopped backing up`, `\nshop3 +SILENT +3d ago`)
+	m.allHaveHeard("node_alert")
+	m.morningOf(6)
+	m.look(m.open[0], exit.Attention, `^network street: shop3 has stopped backing up`, `\nshop3 +SILENT +4d ago`)
+	told := m.allHaveHeard("node_alert")
 	m.Log(told)
 	removal := strings.Fields(m.shows(told, `shop3 has stopped making backups.* each operator runs: holdfast (.*)`)[1])
 	for _, one := range m.open {
