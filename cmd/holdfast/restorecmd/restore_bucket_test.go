@@ -20,6 +20,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/root"
 	"holdfast/gateway/bucketvault"
+	"holdfast/health"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/node/nodeconfig"
@@ -166,7 +167,7 @@ func (s *bucketShop) isSeen() {
 	if facts, err := page.Gather(s.Context()); err != nil || facts.Verdict.Safe() {
 		s.Errorf("the page's verdict is %s: %v", facts.Verdict, err)
 	}
-	if loss, err := page.WhatIf(s.Context(), []string{s.Net.OperatorOf("node-1")}); err != nil || !loss.Unsure {
+	if loss, err := page.WhatIf(s.Context(), []string{s.Net.OperatorOf("node-1")}); err != nil || loss.Fate != health.FateUnsure {
 		s.Errorf("the page's loss is %+v: %v", loss, err)
 	}
 	s.Run(exit.NoRight.Code, "restore", "--bucket", "photos", "--target", s.Path("none"))
