@@ -3,6 +3,7 @@ package book
 import (
 	"bytes"
 	"maps"
+	"slices"
 	"sync"
 
 	"go.etcd.io/bbolt"
@@ -115,9 +116,7 @@ func (b *Book) Inventory(vault ident.CID) (custody.Digests, error) {
 		known = known && before[i].known
 	}
 	if !known {
-		if err := b.Flush(); err != nil {
-			return d, err
-		}
+		_ = b.Flush() // walk also sees what stays unwritten
 	}
 	for i := range d.Buckets {
 		t, err := b.tally(vault, i, before[i])
@@ -133,13 +132,11 @@ func (b *Book) Inventory(vault ident.CID) (custody.Digests, error) {
 // Walk goes through the shards of a bucket that are not in the trash, in order, behind
 // one of them, until f says no. A row is the digest of the segment and the index.
 func (b *Book) Walk(vault ident.CID, bucket int, after shardrpc.Ref, f func(row []byte, r Record) bool) error {
-	if err := b.Flush(); err != nil {
-		return err
-	}
+	_ = b.Flush() // walk also sees what stays unwritten
 	return b.walk(vault, bucket, after, f)
 }
 
-// walk is Walk for what is on the disk.
+// walk is Walk without a flush. It merges in the unwritten changes, so a disk that takes no writes still lists its shards.
 func (b *Book) walk(vault ident.CID, bucket int, after shardrpc.Ref, f func(row []byte, r Record) bool) error {
 	first := ident.NewCID(ident.DagCBOR, [ident.HashSize]byte{byte(bucket)}).Bytes()
 	head := len(first) - ident.HashSize // of a CID, before its digest
@@ -148,6 +145,8 @@ func (b *Book) walk(vault ident.CID, bucket int, after shardrpc.Ref, f func(row 
 	if after != (shardrpc.Ref{}) {
 		from = EncodeShardKey(store.Key{Vault: vault, Segment: after.Segment, Index: after.Index})
 	}
+	visit := func(r keyedChange) bool { return r.gone || r.Trashed || f(r.key[ident.CIDSize+head:], r.Record) }
+	unwritten := b.unwritten(vault, bucket, from)
 	return b.db.View(func(tx *bbolt.Tx) error {
 		c := tx.Bucket(bucketShards).Cursor()
 		k, v := c.Seek(from)
@@ -155,14 +154,53 @@ func (b *Book) walk(vault ident.CID, bucket int, after shardrpc.Ref, f func(row 
 			k, v = c.Next()
 		}
 		for ; bytes.HasPrefix(k, prefix); k, v = c.Next() {
+			isReplaced := false
+			for ; len(unwritten) > 0 && bytes.Compare(unwritten[0].key, k) <= 0; unwritten = unwritten[1:] {
+				if !visit(unwritten[0]) {
+					return nil
+				}
+				isReplaced = bytes.Equal(unwritten[0].key, k)
+			}
 			r, err := decodeRecord(v)
 			if err != nil {
 				return err
 			}
-			if !r.Trashed && !f(k[ident.CIDSize+head:], r) {
+			if !isReplaced && !visit(keyedChange{k, change{Record: r}}) {
 				return nil
+			}
+		}
+		for _, r := range unwritten {
+			if !visit(r) {
+				break
 			}
 		}
 		return nil
 	})
+}
+
+// keyedChange is a change with the encoded key of its shard.
+type keyedChange struct {
+	key []byte
+	change
+}
+
+// unwritten returns the changes in a bucket that the disk may lack, in order, behind an encoded key.
+func (b *Book) unwritten(vault ident.CID, bucket int, after []byte) (all []keyedChange) {
+	newest := map[store.Key]change{}
+	b.mu.Lock()
+	for _, changes := range []map[store.Key]change{b.writing, b.pending} {
+		for key, c := range changes {
+			if key.Vault == vault && int(key.Segment.Hash()[0]) == bucket {
+				newest[key] = c
+			}
+		}
+	}
+	b.mu.Unlock()
+	for key, c := range newest {
+		if k := EncodeShardKey(key); bytes.Compare(k, after) > 0 {
+			all = append(all, keyedChange{k, c})
+		}
+	}
+	slices.SortFunc(all, func(x, y keyedChange) int { return bytes.Compare(x.key, y.key) })
+	return all
 }
