@@ -166,7 +166,7 @@ func adminGetWithin(ctx context.Context, dir, path string, within time.Duration)
 		return nil, fmt.Errorf("%w: %s: %w", ErrSilent, dir, err)
 	}
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusPreconditionFailed {
-		return nil, fmt.Errorf("%w: %s", ErrNotReady, strings.TrimSpace(string(p)))
+		return nil, fmt.Errorf("%w: %s", ErrNotReady, reasonIn(string(p)))
 	}
 	return p, nil
 }

@@ -60,6 +60,19 @@ func (n *Node) serveReady(w http.ResponseWriter, r *http.Request) {
 // checkVolume is the one that decides.
 const checkVolume = "volume"
 
+// noNewData stands before the fault of a disk that can still be read.
+const noNewData = "accepts no new data: "
+
+// reasonIn returns what a person needs of a refusal. Of the lines of /readyz, that is the text of the one that decides.
+func reasonIn(answer string) string {
+	lines, isOfChecks := strings.CutPrefix(answer, check{name: checkVolume}.String())
+	if !isOfChecks {
+		return strings.TrimSpace(answer)
+	}
+	reason, _, _ := strings.Cut(lines, "\n")
+	return strings.TrimPrefix(reason, noNewData)
+}
+
 // readiness is what is always said: whether the node serves, and how it sees the others.
 func (n *Node) readiness() []check {
 	count, skew := n.neighbours.Seen()
@@ -69,7 +82,7 @@ func (n *Node) readiness() []check {
 	}
 	state, reason := n.state()
 	if fault := n.diskFault(); serves(state) && fault != nil {
-		return []check{{checkVolume, false, "accepts no new data: " + fault.Error()}, network}
+		return []check{{checkVolume, false, noNewData + fault.Error()}, network}
 	}
 	if serves(state) {
 		return []check{{checkVolume, true, "ok"}, network, n.reachable()}
