@@ -18,6 +18,9 @@ import (
 
 // SyncedOrNews is synced for the commands that show news. Metrics names their file, if any.
 func SyncedOrNews(ctx context.Context, a *cli.App, o local.Options, metrics string) (*vault.Session, poll.Standing, error) {
+	if err := a.RefuseUnmounted(a.VaultRef()); err != nil {
+		return nil, poll.Standing{}, err
+	}
 	s, err := a.OpenWith(ctx, o)
 	if err != nil {
 		return nil, poll.Standing{}, err

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/version"
 	"holdfast/vault"
+	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 )
@@ -41,6 +42,9 @@ type App struct {
 	Everyday bool // the command's error is worded by failure.Text; JSON has the original
 
 	Grace func() (time.Duration, error) // see PromptOptions; nil waits for every node
+
+	// UnmountedBy returns the job that keeps a disk of a vault's store unmounted now. It may be nil.
+	UnmountedBy func(vault string) (jobs.State, bool)
 
 	Up, Down LineRate // limits of what is sent and received
 

@@ -147,6 +147,9 @@ func (a *App) SyncedToRead(ctx context.Context) (*vault.Session, poll.Standing, 
 }
 
 func (a *App) SyncedWith(ctx context.Context, o local.Options) (*vault.Session, poll.Standing, error) {
+	if err := a.RefuseUnmounted(a.VaultRef()); err != nil {
+		return nil, poll.Standing{}, err
+	}
 	s, err := a.OpenWith(ctx, o)
 	if err != nil {
 		return nil, poll.Standing{}, err

@@ -86,7 +86,7 @@ func (a *App) inOwnWords(c *cobra.Command, err error) error {
 			return exit.WithRemedy(StuckError{FolderError{cause.Network, errors.Join(err, cause)}, w}, exit.Explain(err).Exit, w.Plan()...)
 		}
 	}
-	err = inFolders(a.Situation(), s != nil && someAreSilent(s), err)
+	err = a.withUnmounter(inFolders(a.Situation(), s != nil && someAreSilent(s), err))
 	if s == nil || !errors.As(err, new(FolderError)) {
 		return err
 	}

@@ -77,7 +77,7 @@ func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 		return err
 	}
 	cfg.HoldStore = func() func() { return holdStore(ctx, a) }
-	cfg.UnmountedBy = func(vault string) (jobs.State, bool) { return thisstore.UnmountedBy(a, vault) }
+	cfg.UnmountedBy = a.UnmountedBy
 	server, err := web.New(cfg)
 	if err != nil {
 		return exit.Usagef("--language: %w", err)

@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/system/shell"
 	"holdfast/p2p"
+	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 )
 
@@ -36,6 +37,7 @@ func Main() int {
 // Execute runs one command line and returns the exit code.
 func Execute(ctx context.Context, args []string, a *cli.App) int {
 	a.Args, a.Hints, a.Stored = args, &cli.HintFlags{}, &cli.Stored{}
+	a.UnmountedBy = func(vault string) (jobs.State, bool) { return thisstore.UnmountedBy(a, vault) }
 	root := newRoot(a)
 	withMemoryWatch(a, root)
 	withHangupRule(root)

@@ -188,6 +188,9 @@ func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error
 // round looks once, and passes on what is new. It does so also if it cannot note that on a full
 // disk, and if too few members answer for it to be all.
 func (w *watcher) round(ctx context.Context) error {
+	if err := w.RefuseUnmounted(w.vault.String()); err != nil {
+		return err
+	}
 	began := w.now()
 	f, unseen := w.look(ctx)
 	if ctx.Err() != nil { // the facts say only that it was interrupted
