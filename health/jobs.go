@@ -2,8 +2,10 @@ package health
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"holdfast/internal/concern"
@@ -52,10 +54,25 @@ func OfJobs(states []jobs.State) (all []concern.Concern) {
 	return all
 }
 
+// IsRemoved reports whether a job's file no longer has it. A file that cannot be read says nothing.
+func IsRemoved(s jobs.State) bool {
+	if s.Name == "" {
+		return false
+	}
+	config, err := jobs.Load(s.File)
+	if err == nil {
+		_, err = config.Select(s.Name)
+	}
+	return errors.Is(err, jobs.ErrNoJob) || errors.Is(err, jobs.ErrEmpty)
+}
+
 // JobNext says what ends a job's alarm.
 func JobNext(s jobs.State) string {
 	if s.Unread != nil {
 		return "repair that file, or start anew with holdfast schedule remove " + s.Name + " and holdfast schedule install"
+	}
+	if IsRemoved(s) {
+		return "the job is no longer in " + s.File + ", so end it: holdfast schedule remove " + s.Name
 	}
 	run := "holdfast run " + s.Name + " --config " + shell.Quote(s.File)
 	if s.AfterDue {
@@ -74,7 +91,7 @@ func JobText(s jobs.State) string {
 	case jobs.Missed:
 		text += " MISSED its run of " + at(s.Due())
 	case jobs.Failed:
-		text += " FAILED at " + at(s.Ended) + ": " + s.Error
+		text += " FAILED at " + at(s.Ended) + ": " + JobError(s)
 	case jobs.Waiting:
 		text += " has not run yet"
 	case jobs.Running:
@@ -95,4 +112,12 @@ func JobText(s jobs.State) string {
 		text += fmt.Sprintf("; next run %s (%s, scheduler %s)", at(s.Due()), s.Schedule, s.Scheduler)
 	}
 	return text
+}
+
+// JobError is the error of a job's last run. That of a removed job lacks its hint, which leads to another run.
+func JobError(s jobs.State) string {
+	if cause, _, hasHint := strings.Cut(s.Error, FirstStep); hasHint && IsRemoved(s) {
+		return cause
+	}
+	return s.Error
 }

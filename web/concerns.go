@@ -117,6 +117,9 @@ func (s *Server) plainRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 	switch c.Kind {
 	case health.JobFailed, health.JobMissed, health.JobUnknown:
 		row.Tone, row.Next, row.URL = watch, say("next_job"), v.tabURL("jobs")
+		if job, _ := jobs.OpenBook(s.cfg.Home.Dir).State(c.Key, s.now()); health.IsRemoved(job) {
+			row.Next = say("next_job_removed", "job", c.Key)
+		}
 	case health.GrowthWaits:
 		row.Buttons = []link{v.button("add-guardian"), v.button("move")}
 	case health.MoveUnfinished:

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/health"
 	"holdfast/vault/jobs"
 )
 
@@ -86,7 +87,7 @@ func (s *Server) jobsOf(v *vaultState) jobsView {
 }
 
 func (s *Server) jobViewOf(j jobs.State) jobView {
-	view := jobView{State: j, Mark: mark{still, say("job_" + string(j.Result()))}, Why: cmp.Or(causeOf(j.Unread), j.Error), Task: s.task(taskKey{"job", j.Name})}
+	view := jobView{State: j, Mark: mark{still, say("job_" + string(j.Result()))}, Why: cmp.Or(causeOf(j.Unread), health.JobError(j)), Task: s.task(taskKey{"job", j.Name})}
 	view.Log = jobs.OpenBook(s.cfg.Home.Dir).Log(j.Name)
 	if view.Task != nil && j.Started.After(view.Task.ended) && !view.Task.Running { // a later run has its own result
 		view.Task = nil
