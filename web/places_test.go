@@ -78,11 +78,27 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
 		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),
 		"--offsite /usb`. No repair":    sayPlan(situation.Store{}.Plan(lost)),
-		"`sudo service cron start`.":    sayPlan(remedy.Plan{{Text: "sudo service cron start"}}),
 		"Look: `holdfast status`":       sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
 	} {
 		if text := english.text(got); !strings.Contains(text, want) {
 			t.Errorf("%q lacks %q", text, want)
+		}
+	}
+}
+
+func TestAStepThatIsACommandIsShownAsOne(t *testing.T) {
+	for want, step := range map[string]remedy.Remedy{
+		"`sudo service cron start`":                      {Text: "sudo service cron start"},
+		"`holdfast schedule install --repair`":           {Text: "holdfast schedule install --repair"},
+		"`holdfast schedule install --config '/a b'`":    {Text: "holdfast schedule install --config '/a b'"},
+		"`holdfast status`":                              {Command: remedy.Command{"status"}},
+		"Look: `holdfast status`.":                       {Text: "look", Command: remedy.Command{"status"}},
+		"holdfast check --read-data finds what is lost.": {Text: "holdfast check --read-data finds what is lost"},
+	} {
+		for tag, v := range newMachine(t, nil).voices {
+			if got := v.text(inTerminalWords(step)); got != want {
+				t.Errorf("%s: got %q, want %q", tag, got, want)
+			}
 		}
 	}
 }

@@ -1,15 +1,21 @@
 package web
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/vault/jobs"
 )
 
-// This file holds when the page leaves this machine's store alone: after its owner has stopped it, and while a job has
-// its disk unmounted or may be about to unmount it.
+// This file holds when the page leaves this machine's store alone: after its owner has stopped it, while a job has
+// its disk unmounted or may be about to unmount it, and while no browser looks.
+
+// idleAfter is how long the store is held after the last request. A visible page renews itself more often.
+const idleAfter = 3 * liveSlow
 
 // storeHold keeps this machine's store running while the page needs it.
 type storeHold struct {
@@ -17,6 +23,8 @@ type storeHold struct {
 
 	mu        sync.Mutex
 	release   func()       // nil while the store is not held
+	requests  int          // that are being answered
+	lastUsed  time.Time    // when the last one ended
 	isStopped atomic.Bool  // by its owner
 	lent      atomic.Int64 // to so many jobs that the page runs, whose after hooks may stop it
 }
@@ -68,6 +76,42 @@ func (s *Server) tendStore() {
 		h.drop()
 	case h.release == nil && !h.isStopped.Load():
 		h.release = h.take()
+	}
+}
+
+// useStore tends the store for a request, which lasts until done is called.
+func (s *Server) useStore() (done func()) {
+	count := func(more int) {
+		s.store.mu.Lock()
+		defer s.store.mu.Unlock()
+		s.store.requests += more
+		s.store.lastUsed = s.now()
+	}
+	count(1)
+	s.tendStore()
+	return func() { count(-1) }
+}
+
+// watchIdleness calls letGoIfIdle until ctx ends.
+func (s *Server) watchIdleness(ctx context.Context) error {
+	for bg.Sleep(ctx, liveSlow) {
+		s.letGoIfIdle()
+	}
+	return nil
+}
+
+// letGoIfIdle allows the store to stop, until the next request.
+//
+// SPEC: It also lets go once no browser has asked for 15 seconds, unless it has work running.
+func (s *Server) letGoIfIdle() {
+	if s.hasRunningTask() {
+		return
+	}
+	h := &s.store
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.requests == 0 && s.now().Sub(h.lastUsed).Abs() >= idleAfter {
+		h.drop()
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"holdfast/health/situation"
 	"holdfast/vault/jobs"
@@ -71,4 +72,25 @@ func TestAJobFromThePageCanStopTheStoreInItsAfterHook(t *testing.T) {
 	if during != 0 || holds.Load() != 1 {
 		t.Errorf("%d holds during the run, and %d after it", during, holds.Load())
 	}
+}
+
+func TestAPageThatNoBrowserAsksLetsGoOfTheStore(t *testing.T) {
+	var holds atomic.Int64
+	m := newMachine(t, []string{"shop"}, healthy()).withHeldStore(&holds)
+	wantAfter := func(pause time.Duration, want int64, when string) {
+		t.Helper()
+		m.ahead.Add(int64(pause))
+		m.letGoIfIdle()
+		if got := holds.Load(); got != want {
+			t.Errorf("%s: %d holds", when, got)
+		}
+	}
+	m.useStore()()
+	wantAfter(liveSlow, 1, "between two renewals")
+	wantAfter(idleAfter, 0, "without a browser")
+	done := m.useStore()
+	wantAfter(idleAfter, 1, "during a download")
+	done()
+	m.tasks[taskKey{"restore", "shop"}] = &task{view: taskView{Running: true}}
+	wantAfter(idleAfter, 1, "during a restore")
 }

@@ -141,7 +141,8 @@ func (s *Server) URL(l net.Listener) string { return "http://" + l.Addr().String
 
 // Serve answers until ctx ends. It then stops restores, and waits for the jobs that it has started.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
-	s.tendStore()
+	s.useStore()() // so that the first page finds it running
+	s.work.Go("let go of an idle store", s.watchIdleness)
 	defer s.store.letGo()
 	defer s.close()
 	return webpage.Serve(ctx, l, s.guard(s.routes()))
@@ -216,7 +217,7 @@ func (s *Server) routes() http.Handler {
 	handle("POST", "/recover/line", s.addHelper)
 	handle("POST", "/recover/guardians", s.recoverByGuardians)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.tendStore()
+		defer s.useStore()()
 		mux.ServeHTTP(w, r)
 	})
 }

@@ -70,10 +70,10 @@ func rowOf(v *vaultState, c overview.Concern) concern {
 	return withPlan(v, concern{Tone: toneOf(c), Text: gloss(string(c.Kind), plainly(c.Subject))}, c.Plan())
 }
 
-// inTerminalWords is a remedy as the terminal words it, made into a sentence.
+// inTerminalWords is a remedy as the terminal words it, made into a sentence. A command alone gets no full stop.
 func inTerminalWords(r remedy.Remedy) phrase {
 	text := r.String()
-	if strings.HasPrefix(text, "sudo ") { // a remedy's Command is always one of holdfast
+	if text == r.Command.String() || onlyCommand.MatchString(text) {
 		return say("step_command", "before", "", "command", wholeText(text), "after", "")
 	}
 	if !strings.HasPrefix(text, "holdfast ") {
@@ -84,8 +84,11 @@ func inTerminalWords(r remedy.Remedy) phrase {
 		return say("step_words", "text", wholeText(text))
 	}
 	before, after, _ := strings.Cut(text, r.Command.String())
-	return say("step_command", "before", wholeText(before), "command", wholeText(r.Command.String()), "after", wholeText(after))
+	return say("step_command", "before", wholeText(before), "command", wholeText(r.Command.String()), "after", wholeText(after+"."))
 }
+
+// onlyCommand matches a step that has no Command, and whose words are one.
+var onlyCommand = regexp.MustCompile(`^sudo |^` + commandName.String() + `( --[a-z-]+( [A-Z/]\S*| '[^']*')?)*$`)
 
 // worded gives a remedy without a sentence of its own the terminal's words, after their gloss.
 func (v *voice) worded(p phrase) phrase {

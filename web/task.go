@@ -92,6 +92,17 @@ func (s *Server) start(key taskKey, t *task, work func(context.Context) concern)
 	})
 }
 
+func (s *Server) hasRunningTask() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.tasks {
+		if t.snapshot().Running {
+			return true
+		}
+	}
+	return false
+}
+
 // task returns the last work with a key; nil if there was none.
 func (s *Server) task(key taskKey) *taskView {
 	s.mu.Lock()
