@@ -118,6 +118,7 @@ func (h *Host) admit(p peer.ID, n Node, conn string) Node {
 	known, first := h.nodes.put(n, conn, h.Now())
 	h.nodes.seenAt(key, n.Source)
 	h.silences.forget(p)
+	h.givenUp.forget(p)
 	if h.News != nil && (before.State != known.State || !before.Until.Equal(known.Until)) {
 		h.News()
 	}

@@ -53,6 +53,7 @@ type Host struct {
 	traffic   *conn.Traffic
 	trips     *pace.Trips
 	silences  *silences
+	givenUp   *silences // the nodes that stayed silent in a second round
 	queues    rpc.Queues
 
 	interfaces    func() []netip.Addr // this machine's addresses
@@ -120,6 +121,7 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 		handlers: make(map[string]network.StreamHandler), protected: make(map[peer.ID]ident.PublicKey),
 	}
 	h.silences = silencesOf(ctx)
+	h.givenUp = newSilences()
 	h.trips.Follow(h.slowestTrip)
 	h.shelf = newShelf(maxStored, machine.Pick(8<<20, 16<<20, maxStoredBytes), placeOf(transport.ID()), h.ownerOf)
 	h.alive, h.die = context.WithCancel(sockets.On(context.Background(), s.machine))

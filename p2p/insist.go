@@ -35,7 +35,29 @@ func (h *Host) insistOn(ctx context.Context, key ident.PublicKey) (answered bool
 		}
 	}
 	h.nodes.forgetSeek(key)
-	return h.connect(ctx, p) == nil && h.greetOrHangUp(ctx, p)
+	begun := time.Now()
+	if h.connect(ctx, p) == nil {
+		return h.greetOrHangUp(ctx, p)
+	}
+	if time.Since(begun) >= h.timing.dial {
+		h.givenUp.note(p, time.Now())
+	}
+	return false
+}
+
+// connectUnlessGivenUp is connect, but does not wait long again for a node that Insist has just waited for.
+//
+// SPEC: For 30 seconds, a request waits only half a second for a node that stayed silent in that round. The dial goes on, so a later request finds a node that is back.
+func (h *Host) connectUnlessGivenUp(ctx context.Context, p peer.ID) error {
+	if h.isConnected(p) || time.Since(h.givenUp.of(p)) >= h.timing.recent {
+		return h.connect(ctx, p)
+	}
+	if !h.dialling.has(p) {
+		h.approach(p)
+	}
+	ctx, cancel := context.WithTimeout(ctx, h.timing.again)
+	defer cancel()
+	return h.dial(ctx, p)
 }
 
 // askRelays greets the connected relays anew in the background. Each names the nodes that it reaches now.

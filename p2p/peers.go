@@ -121,7 +121,7 @@ func (n neighbour) tell(claims []ma.Multiaddr, occupied map[netip.Addr]bool) (ou
 	return out
 }
 
-// askPeers asks a node that is connected. One that lacks the verb names nobody.
+// askPeers asks a node that is connected. One that lacks the verb names no nodes.
 func (h *Host) askPeers(ctx context.Context, p peer.ID) ([]namedNode, error) {
 	ctx, cancel := h.trips.Within(ctx, h.timing.hello)
 	defer cancel()

@@ -111,7 +111,7 @@ func (h *Host) Open(ctx context.Context, node ident.PublicKey, protocol string) 
 		return nil, err
 	}
 	h.trips.Heed(ctx)
-	if err := h.connect(ctx, p); err != nil {
+	if err := h.connectUnlessGivenUp(ctx, p); err != nil {
 		return nil, fmt.Errorf("open stream to %s: %w", node.Short(), err)
 	}
 	id := h.protocolID(protocol)
