@@ -154,3 +154,28 @@ func TestSeatsAreSpreadOverDisksBeforeFolders(t *testing.T) {
 		t.Errorf("disk 1 has %d seats", n)
 	}
 }
+
+func TestARemadeSeatGetsTheShardsThatItsOldDiskCanRead(t *testing.T) {
+	s := Store{Home: t.TempDir()}
+	p, err := s.Apply(t.Context(), []string{t.TempDir()})
+	must(t, err)
+	shardsOf := func(l seats.Layout, seat int) string {
+		return filepath.Join(l.NodeDir(l.Seats[seat]), nodeconfig.VolumeName, shardsName)
+	}
+	must(t, os.WriteFile(filepath.Join(shardsOf(p.Layout, 0), "shard"), []byte("the last one"), 0o600))
+	must(t, os.RemoveAll(shardsOf(p.Layout, 1)))
+
+	var told []string
+	r := Replacement{Old: p.Folders[0], Path: t.TempDir(), Lost: p.In(p.Folders[0])}
+	must(t, s.Replace(t.Context(), r, func(text string) { told = append(told, text) }))
+	next, err := s.Layout()
+	must(t, err)
+	for _, l := range []seats.Layout{p.Layout, next} {
+		if got, err := os.ReadFile(filepath.Join(shardsOf(l, 0), "shard")); string(got) != "the last one" {
+			t.Errorf("the shard is %q: %v", got, err)
+		}
+	}
+	if n := strings.Count(strings.Join(told, "\n"), "keep it until"); n != 1 || !exists(shardsOf(next, 1)) {
+		t.Errorf("the seat without readable shards has a folder for them: %v; it was told:\n%q", exists(shardsOf(next, 1)), told)
+	}
+}

@@ -94,6 +94,12 @@ func onlyUnmappable(err error) error {
 
 // CheckRoom returns nil if every seat can take so many more bytes after a replacement.
 func CheckRoom(l seats.Layout, r Replacement, perSeat int64) error {
+	var salvaged [seats.Count]int64
+	if CheckFolder(l, r.Old) == nil {
+		for _, seat := range r.Lost {
+			salvaged[seat.Number-1] = perSeat
+		}
+	}
 	successor := newFolder(l, r.Path)
 	successor.ID = r.Old.ID
 	l.Folders = append(without(l, r.Old), successor)
@@ -103,7 +109,7 @@ func CheckRoom(l seats.Layout, r Replacement, perSeat int64) error {
 	for _, f := range l.Folders {
 		needed := int64(0)
 		for _, seat := range l.In(f) {
-			needed += perSeat
+			needed += perSeat + salvaged[seat.Number-1]
 			for _, more := range volumeFolders(l, seat) {
 				needed -= min(perSeat, freeIn(more))
 			}

@@ -17,7 +17,7 @@ import (
 type Replacement struct {
 	Old  seats.Folder
 	Path string       // of the new folder; that of the old one if it is gone
-	Lost []seats.Seat // those of Old that are remade empty; the others are moved
+	Lost []seats.Seat // those of Old that are remade, without their votes; the others are moved
 
 	To map[int]seats.Folder // by number, the seats that go to a folder which the store has, and not to Path
 }
@@ -70,13 +70,14 @@ func (s Store) Replace(ctx context.Context, r Replacement, tell func(string)) er
 	})
 }
 
-// remake gives a seat an empty node in another folder. Its operator and node keys stay, so it is the same member.
+// remake gives a seat a new node in another folder. Its operator and node keys stay, so it is the same member.
 func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) error {
 	e.tell(fmt.Sprintf("making %s anew in %s", e.nameOf(seat), to.Path))
 	list, err := e.participants(e.l)
 	if err != nil {
 		return err
 	}
+	old, oldDir := e.l.FolderOf(seat), e.l.NodeDir(seat)
 	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
 		seat.Folder = to.ID
 		e.l.Seats[seat.Number-1] = seat
@@ -95,7 +96,13 @@ func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) err
 		if err := errors.Join(participants.Install(dir, list), copyOrders(e.l, seat)); err != nil {
 			return err
 		}
-		return e.commit(e.l)
+		if err := e.commit(e.l); err != nil {
+			return err
+		}
+		if dir == oldDir || CheckFolder(e.l, old) != nil {
+			return nil
+		}
+		return e.salvageShards(ctx, oldDir, dir)
 	})
 }
 

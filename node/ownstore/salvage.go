@@ -1,20 +1,42 @@
 package ownstore
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 
+	"holdfast/internal/system/linkguard"
 	"holdfast/node/nodeconfig"
 	"holdfast/store/seats"
 )
 
-// This file holds how a disk with bad sectors is left behind.
+// This file holds how a failing disk is left behind.
 //
 // A bad sector in a shard does not stop a move.
+
+const shardsName = "shards" // in a volume
+
+// salvageShards copies the shards of a lost seat into its new node, which finds them when it starts. The other seats
+// may have damage that no check has seen yet.
+//
+// SPEC: If its old disk can still be read, a seat that is made anew gets its shards from there.
+func (e *edit) salvageShards(ctx context.Context, oldDir, dir string) error {
+	from := filepath.Join(oldDir, nodeconfig.VolumeName, shardsName)
+	to := filepath.Join(dir, nodeconfig.VolumeName, shardsName)
+	err := e.copyTree(ctx, from, to)
+	if err == nil {
+		return nil
+	}
+	if ctx.Err() == nil {
+		e.tell(fmt.Sprintf("nothing was copied from the old disk, so keep it until holdfast status says that all is rebuilt: %v", err))
+	}
+	return errors.Join(linkguard.MkdirAll(to, 0o700), ctx.Err())
+}
 
 // holdsShard reports whether a file is one that hashes protect, and that other seats can rebuild.
 func holdsShard(path string) bool {
@@ -24,7 +46,7 @@ func holdsShard(path string) bool {
 			break
 		}
 		if name == nodeconfig.VolumeName {
-			return slices.Contains([]string{"shards", "trash", "quarantine"}, names[i+1])
+			return slices.Contains([]string{shardsName, "trash", "quarantine"}, names[i+1])
 		}
 	}
 	return false
