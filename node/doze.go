@@ -76,11 +76,12 @@ func (n *Node) probeDisks(ctx context.Context) error {
 	return err
 }
 
-// hasFreshProbe makes up for the probes that were left out, and reports whether the disks have answered.
+// hasFreshProbe makes up for the probes that were left out, and reports whether the disks have answered. It also
+// repeats one that has failed, since its cause may have been mended.
 //
 // SPEC: The first command after a pause probes the disks before it uses them.
 func (n *Node) hasFreshProbe(ctx context.Context) bool {
-	if !n.unprobed.Load() {
+	if !n.unprobed.Load() && n.diskFault() == nil {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeWait)
