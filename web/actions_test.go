@@ -213,6 +213,7 @@ func TestAConcernHasOneButtonAndNoCommand(t *testing.T) {
 	for _, kind := range constantsOf(t, "vault/status", "StepKind") {
 		f := eventful().facts
 		f.Next.Kind, f.NextForVotes.Kind = status.StepKind(kind), status.StepKind(kind)
+		f.Next.Names, f.NextForVotes.Names = []string{"/usb"}, []string{"/usb"}
 		f.Concerns = append(f.Concerns, overview.Concern{Kind: health.VotesLost, Severity: "warning"})
 		all = append(all, f)
 	}

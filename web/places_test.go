@@ -78,6 +78,7 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
 		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),
 		"--offsite /usb`. No repair":    sayPlan(situation.Store{}.Plan(lost)),
+		"Plug in its disk":              sayPlan(remedy.Plan{{Kind: situation.PlugIn, Text: "plug in its disk"}}),
 		"Look: `holdfast status`":       sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
 	} {
 		if text := english.text(got); !strings.Contains(text, want) {

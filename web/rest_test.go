@@ -37,6 +37,12 @@ func TestAnUnmountedDiskIsNoAlarmAndAFailedJobIsOne(t *testing.T) {
 		t.Errorf("%d holds:\n%s", holds.Load(), body)
 	}
 
+	m.ahead.Store(int64(freshFor))
+	m.until("vault/shop/", "unmounted between its runs")
+	if timers := &m.vault("shop").resting; !timers.peek().Busy && m.now().Sub(timers.peek().At) >= freshFor {
+		t.Error("the timers and the copies are not looked at again")
+	}
+
 	record := func(failure error) {
 		_, _ = jobs.OpenBook(m.cfg.Home.Dir).Record(t.Context(), jobs.State{Name: "nightly"}, jobs.Recording{
 			Counts: true, Now: m.now, Work: func() error { return failure }, Describe: error.Error,

@@ -90,9 +90,12 @@ func inTerminalWords(r remedy.Remedy) phrase {
 // onlyCommand matches a step that has no Command, and whose words are one.
 var onlyCommand = regexp.MustCompile(`^sudo |^` + commandName.String() + `( --[a-z-]+( [A-Z/]\S*| '[^']*')?)*$`)
 
-// worded gives a remedy without a sentence of its own the terminal's words, after their gloss.
+// worded gives a remedy without a sentence that fits it the terminal's words, after their gloss.
 func (v *voice) worded(p phrase) phrase {
-	if _, isKnown := v.Lookup(p.Key, p.Values); isKnown || p.step.String() == "" {
+	sentence, isKnown := v.Lookup(p.Key, p.Values)
+	lacksNames := len(p.step.Names) == 0 && strings.Contains(sentence, "{names}")
+	fits := isKnown && !lacksNames
+	if fits || p.step.String() == "" {
 		return p
 	}
 	words, summary := inTerminalWords(p.step), say("gloss_"+p.Key)

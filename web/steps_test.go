@@ -53,7 +53,7 @@ func TestEachKindOfRemedyHasAButtonOrShowsItsCommand(t *testing.T) {
 	m := newMachine(t, []string{"shop"}, healthy())
 	kinds := append(declared(t, "remedy.Kind", "app", "cmd", "gateway", "health", "node", "offsite", "vault"), constantsOf(t, "vault/status", "StepKind")...)
 	for _, kind := range append(kinds, string(remedy.GiveUpVolume), "") {
-		plan := remedy.Plan{{Kind: remedy.Kind(kind), Text: "do this", Command: remedy.Command{"some", "verb", "--flag", "a b"}}}
+		plan := remedy.Plan{{Kind: remedy.Kind(kind), Text: "do this", Names: []string{"/a"}, Command: remedy.Command{"some", "verb", "--flag", "a b"}}}
 		for _, v := range []*vaultState{m.vault("shop"), nil} {
 			row := withPlan(v, concern{}, plan)
 			for tag, voice := range m.voices {

@@ -86,7 +86,7 @@ func (s *Server) restingVerdict(v *vaultState, k knowledge, rest concern) verdic
 		all, _ := health.WithoutDisks(ctx, s.cfg.Home, v.name, s.now()) // the others count beside a damaged record
 		return all, nil
 	}
-	found := v.resting.ask(s, question[[]overview.Concern]{every: renewal(nil), work: look}, time.Second)
+	found := v.resting.ask(s, question[[]overview.Concern]{every: freshFor, work: look}, time.Second)
 	rows, _ := s.concernsOf(v, overview.Facts{Concerns: found.Value, Copies: k.Copies})
 	state := mark{still, say("mark_resting")}
 	if len(rows) > 0 {
