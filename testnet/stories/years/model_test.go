@@ -25,6 +25,7 @@ type backup struct {
 	files     contents
 	series    int // a new device begins a new one, and no job thins out the old
 	heldUntil int
+	vault     string // in which it was made
 }
 
 type lock struct {
@@ -127,13 +128,14 @@ func (w *world) noteBackup() {
 	if n := len(w.backups); n > 0 && w.backups[n-1].series == w.series {
 		previous = w.backups[n-1].time
 	}
-	b := backup{time: w.now(), files: maps.Clone(w.files), series: w.series}
+	b := backup{time: w.now(), files: maps.Clone(w.files), series: w.series, vault: w.vault}
 	if !*noLongPast { // such a run is to fail at the stolen data
 		b.heldUntil = holdEnd(previous, b.time)
 	}
-	if !previous.IsZero() { // the last backup before a month is held with its first
-		last := &w.backups[len(w.backups)-1]
-		last.heldUntil = max(last.heldUntil, b.heldUntil)
+	// The last backup before a month is held with its first, unless a move has carried it in between.
+	n := len(w.backups)
+	if !previous.IsZero() && w.backups[n-1].vault == w.vault {
+		w.backups[n-1].heldUntil = max(w.backups[n-1].heldUntil, b.heldUntil)
 	}
 	w.backups = append(w.backups, b)
 }
