@@ -189,8 +189,10 @@ func (n *network) scrap(s *server) {
 	check(os.RemoveAll(s.machine))
 }
 
+// awaitPeers outlasts the minute between two dials of a dead node. A founder's saved keys may name no other node, so
+// the others have to find it.
 func (n *network) awaitPeers(s *server) {
-	tick, limit := time.NewTicker(20*time.Millisecond), time.After(time.Minute)
+	tick, limit := time.NewTicker(20*time.Millisecond), time.After(2*time.Minute)
 	defer tick.Stop()
 	for {
 		status, err := node.Ask(n.ctx, s.dir())
