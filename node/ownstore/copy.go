@@ -71,7 +71,19 @@ func sizeOf(dir string) (size int64, err error) {
 }
 
 // copier counts the shards that it could not read whole.
-type copier struct{ damaged int }
+type copier struct {
+	damaged    int
+	passesOver bool // files and folders that cannot be copied
+}
+
+// bear returns nil for a failure that the copy goes on after.
+func (c *copier) bear(err error) error {
+	if err == nil || !c.passesOver || diskspace.IsFull(err) {
+		return err
+	}
+	c.damaged++
+	return nil
+}
 
 func (c *copier) copyDir(ctx context.Context, from, to string) error {
 	entries, err := os.ReadDir(from)
@@ -92,7 +104,7 @@ func (c *copier) copyDir(ctx context.Context, from, to string) error {
 		default:
 			err = fmt.Errorf("%s is neither a file nor a folder", source)
 		}
-		if err := cmp.Or(err, ctx.Err()); err != nil {
+		if err := cmp.Or(c.bear(err), ctx.Err()); err != nil {
 			return err
 		}
 	}

@@ -163,10 +163,16 @@ func TestARemadeSeatGetsTheShardsThatItsOldDiskCanRead(t *testing.T) {
 		return filepath.Join(l.NodeDir(l.Seats[seat]), nodeconfig.VolumeName, shardsName)
 	}
 	must(t, os.WriteFile(filepath.Join(shardsOf(p.Layout, 0), "shard"), []byte("the last one"), 0o600))
+	must(t, os.Symlink("nowhere", filepath.Join(shardsOf(p.Layout, 0), "a file that cannot be copied")))
 	must(t, os.RemoveAll(shardsOf(p.Layout, 1)))
 
-	var told []string
 	r := Replacement{Old: p.Folders[0], Path: t.TempDir(), Lost: p.In(p.Folders[0])}
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	if err := s.Replace(ctx, r, func(string) { interrupt() }); !errors.Is(err, context.Canceled) {
+		t.Fatalf("an interrupted run ends with %v", err)
+	}
+	var told []string
 	must(t, s.Replace(t.Context(), r, func(text string) { told = append(told, text) }))
 	next, err := s.Layout()
 	must(t, err)
@@ -175,7 +181,7 @@ func TestARemadeSeatGetsTheShardsThatItsOldDiskCanRead(t *testing.T) {
 			t.Errorf("the shard is %q: %v", got, err)
 		}
 	}
-	if n := strings.Count(strings.Join(told, "\n"), "keep it until"); n != 1 || !exists(shardsOf(next, 1)) {
+	if n := strings.Count(strings.Join(told, "\n"), "keep that disk until"); n != 2 || !exists(shardsOf(next, 1)) {
 		t.Errorf("the seat without readable shards has a folder for them: %v; it was told:\n%q", exists(shardsOf(next, 1)), told)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/system/lockfile"
 	"holdfast/node/nodeconfig"
-	"holdfast/store/probe"
 	"holdfast/store/seats"
 )
 
@@ -108,7 +107,7 @@ func lockNode(ctx context.Context, l seats.Layout, seat seats.Seat) (unlock func
 		}
 		return true, err
 	})
-	if kind := probe.KindOf(err); kind == probe.Failing || kind == probe.ReadOnly { // no node can write there either
+	if takesNoWrites(err) { // no node can write there either
 		return func() error { return nil }, nil
 	}
 	return unlock, err

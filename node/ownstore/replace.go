@@ -96,13 +96,12 @@ func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) err
 		if err := errors.Join(participants.Install(dir, list), copyOrders(e.l, seat)); err != nil {
 			return err
 		}
-		if err := e.commit(e.l); err != nil {
-			return err
+		if dir != oldDir && CheckFolder(e.l, old) == nil {
+			if err := e.salvageShards(ctx, oldDir, dir); err != nil {
+				return errors.Join(err, linkguard.RemoveAll(dir)) // the next run begins anew
+			}
 		}
-		if dir == oldDir || CheckFolder(e.l, old) != nil {
-			return nil
-		}
-		return e.salvageShards(ctx, oldDir, dir)
+		return e.commit(e.l)
 	})
 }
 
@@ -130,7 +129,11 @@ func (e *edit) removeKeys(old seats.Folder) error {
 	if CheckFolder(e.l, old) != nil {
 		return nil
 	}
-	return errors.Join(linkguard.RemoveAll(filepath.Join(old.Dir(), keysName)), atomicfile.SyncDir(old.Dir()))
+	err := errors.Join(linkguard.RemoveAll(filepath.Join(old.Dir(), keysName)), atomicfile.SyncDir(old.Dir()))
+	if takesNoWrites(err) { // it leaves as a dead disk
+		return nil
+	}
+	return err
 }
 
 // drop takes a folder without active seats out of the layout.

@@ -1,6 +1,7 @@
 package ownstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +11,10 @@ import (
 	"strings"
 	"syscall"
 
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/node/nodeconfig"
+	"holdfast/store/probe"
 	"holdfast/store/seats"
 )
 
@@ -24,18 +27,27 @@ const shardsName = "shards" // in a volume
 // salvageShards copies the shards of a lost seat into its new node, which finds them when it starts. The other seats
 // may have damage that no check has seen yet.
 //
-// SPEC: If its old disk can still be read, a seat that is made anew gets its shards from there.
+// SPEC: A seat is made anew only after it has got every shard file that its old disk can still read.
 func (e *edit) salvageShards(ctx context.Context, oldDir, dir string) error {
 	from := filepath.Join(oldDir, nodeconfig.VolumeName, shardsName)
 	to := filepath.Join(dir, nodeconfig.VolumeName, shardsName)
-	err := e.copyTree(ctx, from, to)
-	if err == nil {
-		return nil
+	if err := linkguard.Remove(to); err != nil {
+		return err
 	}
-	if ctx.Err() == nil {
-		e.tell(fmt.Sprintf("nothing was copied from the old disk, so keep it until holdfast status says that all is rebuilt: %v", err))
+	c := copier{passesOver: true}
+	if err := cmp.Or(c.bear(c.copyDir(ctx, from, to)), ctx.Err()); err != nil {
+		return fmt.Errorf("copy the data in %s: %w", oldDir, err)
 	}
-	return errors.Join(linkguard.MkdirAll(to, 0o700), ctx.Err())
+	if c.damaged > 0 {
+		e.tell("some files on the old disk cannot be read, so keep that disk until holdfast status says that all is rebuilt")
+	}
+	return errors.Join(linkguard.MkdirAll(to, 0o700), atomicfile.SyncDir(filepath.Dir(to)))
+}
+
+// takesNoWrites reports whether an error is that of a broken or read-only disk.
+func takesNoWrites(err error) bool {
+	kind := probe.KindOf(err)
+	return kind == probe.Failing || kind == probe.ReadOnly
 }
 
 // holdsShard reports whether a file is one that hashes protect, and that other seats can rebuild.
