@@ -178,12 +178,12 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 	r.node.Store(n)
 	r.end = func() {
 		r.node.Store(nil)
+		if checkFolderWithin(l, l.FolderOf(seat), stall.Glance) == nil {
+			s.noteStamp(l, seat, r.stamp) // while the node has its lock, since a move copies the folder once that is free
+		}
 		cancel()
 		running.Wait()
 		s.noteFailure(seat, nil) // the next start judges the disk anew
-		if checkFolderWithin(l, l.FolderOf(seat), stall.Glance) == nil {
-			s.noteStamp(l, seat, r.stamp)
-		}
 		r.stamp = 0
 	}
 	r.lock = identify(nodeLock(l, seat))
