@@ -56,7 +56,7 @@ func (s Store) Check(ctx context.Context, l seats.Layout, seat seats.Seat) error
 	case errors.Is(err, node.ErrNotReady):
 		return fmt.Errorf("%s: %w", who, err)
 	case isHeld(s.file(pauseLock(seat))):
-		return fmt.Errorf("%s is stopped while another command changes the store", who)
+		return fmt.Errorf("%s is stopped while the store is being changed", who)
 	case s.failureOf(seat) != "":
 		return fmt.Errorf("%s does not work: %s", who, s.failureOf(seat))
 	}
