@@ -68,6 +68,9 @@ func (g *Gateway) IPFS(at *Listener, c IPFS) (Door, error) {
 		pins := pinning.New(pinning.Config{Store: s, Tokens: working, Origins: origins, Limits: c.Limits, Finished: c.Finished, Report: report})
 		blocks := trustless.NewHandler(s, report)
 		blocks.SpoolDir = g.spoolDir()
+		if present := g.present.Load(); present != nil {
+			blocks.LimitTo(present)
+		}
 		return g.routeIPFS(g.lookFirst(s, pins), blocks), pins.Run
 	}), nil
 }

@@ -44,6 +44,7 @@ func (g *Gateway) keepRevocations(ctx context.Context, s *bucketvault.Store) err
 		if !s.State().Writable {
 			return
 		}
+		g.cfg.answerProbes()
 		err := g.revoked.Share(ctx, s)
 		mayPass := errors.Is(err, table.ErrUnavailable) || ctx.Err() != nil
 		if err != nil && !mayPass {

@@ -58,7 +58,10 @@ func (c Config) closeAgain(ctx context.Context, s *bucketvault.Store, former tab
 		if err != nil {
 			return err
 		}
-		if closed != (bucketaccess.Closed{}) {
+		if text := closed.RulesText(b.Name); text != "" {
+			c.Options.Warn(text)
+		}
+		if closed.LimitsAccess() {
 			reopen := fmt.Sprintf("holdfast bucket rewind %s --to %s --reopen", b.Name, c.At.Local().Format(time.RFC3339))
 			reopen += c.vaultFlag()
 			c.Options.Warn(fmt.Sprintf("bucket %s is less open than at that time, since a takeover opens nothing. "+

@@ -29,7 +29,13 @@ func (m *Move) keepClosed(ctx context.Context, s *source) error {
 		return ctx.Err()
 	}
 	for _, b := range closed {
-		if !slices.Contains(m.Skip, b.Name) {
+		if slices.Contains(m.Skip, b.Name) {
+			continue
+		}
+		if text := b.RulesText(b.Name); text != "" {
+			m.warnOnce(text)
+		}
+		if b.LimitsAccess() {
 			m.warnOnce(fmt.Sprintf("bucket %s comes back less open than at that time, because this was closed or deleted later: %s; "+
 				"if an intruder did that, set it again with your S3 client", b.Name, b.Parts()))
 		}

@@ -98,3 +98,6 @@ func replaceRefused(ctx context.Context, path string, k Key) error {
 	})
 	return err
 }
+
+// HasRemoved reports whether a key is refused, because it was removed.
+func (b Book) HasRemoved(k Key) bool { return len(b.openRemovals(k)) > 0 }

@@ -21,7 +21,12 @@ type Closed struct {
 	PublicACLs bool   // they counted then, and are ignored now
 	Published  string // what the policy no longer lets everyone do, in words
 	Grants     string // what the bucket's ACL no longer allows, in words
+
+	Rules string // the lifecycle rules that are not in force, although they were at one of the two times
 }
+
+// LimitsAccess reports whether there is anything to reopen.
+func (c Closed) LimitsAccess() bool { return c != Closed{Rules: c.Rules} }
 
 // ClosedIn returns what Limited leaves closed in a bucket of the past.
 func ClosedIn(ctx context.Context, past, present table.Reader, b *bucket.Bucket) (Closed, error) {

@@ -79,6 +79,8 @@ func (g *Guard) Limit(d tablestore.Difference) (table.Row, error) {
 		return g.limitObject(d)
 	case name == "":
 		return g.limitSettings(d.Then)
+	case name == bucket.Lifecycle && g.after.exists:
+		return g.limitLifecycle(d.Then)
 	case !bucket.SetsAccess(d.Key()), !g.after.exists: // a bucket that is removed takes its block along
 		return d.Then, nil
 	}

@@ -14,6 +14,7 @@ type State struct {
 	access        bucket.Access
 	policy, block []byte
 	published     s3.Publication
+	lifecycle     []byte
 }
 
 // StateOf reads a bucket, which may be nil.
@@ -22,7 +23,7 @@ func StateOf(b *bucket.Bucket) (State, error) {
 		return State{}, nil
 	}
 	s := State{exists: true, access: b.Access()}
-	for _, name := range []bucket.Document{bucket.Policy, bucket.PublicAccess} {
+	for _, name := range []bucket.Document{bucket.Policy, bucket.PublicAccess, bucket.Lifecycle} {
 		text, err := b.Document(name)
 		if errors.Is(err, bucket.ErrFormat) { // a hostile gateway's garbage stops no rewind
 			text = []byte{}
@@ -35,9 +36,13 @@ func StateOf(b *bucket.Bucket) (State, error) {
 }
 
 func (s *State) setDocument(in string, name bucket.Document, text []byte) {
-	if name == bucket.Policy {
+	switch name {
+	case bucket.Lifecycle:
+		s.lifecycle = text
+		return
+	case bucket.Policy:
 		s.policy = text
-	} else {
+	default:
 		s.block = text
 	}
 	s.published, _ = s3.PublicationOf(in, s.policy, s.block) // documents that cannot be read open nothing

@@ -382,3 +382,43 @@ func TestARewindSaysWhatReopeningWouldOpen(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyRulesOfBothTimesAreInForceAfterARewind(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		d := newDoor(w, nil)
+		setRules := func(idsAndPrefixes ...string) {
+			var rules string
+			for _, rule := range idsAndPrefixes {
+				id, prefix, _ := strings.Cut(rule, " ")
+				rules += "<Rule><ID>" + id + "</ID><Status>Enabled</Status><Filter><Prefix>" + prefix + "</Prefix></Filter><Expiration><Days>9</Days></Expiration></Rule>"
+			}
+			d.must("admin", "PUT", "?lifecycle", "<LifecycleConfiguration>"+rules+"</LifecycleConfiguration>")
+		}
+		setRules("logs logs/", "wrong p/")
+		w.put("p/a", "invoice")
+		at := w.moment()
+		setRules("renamed logs/", "later drafts/")
+		d.must("admin", "DELETE", "/p/a", "")
+
+		if p := w.rewind(Rewinding{To: at, Missing: true}); p.Caveats.LaterRules != `"later"` || p.Closed.Rules != "" {
+			t.Errorf("a rewind of what is missing says %+v", p)
+		}
+		p := w.rewind(Rewinding{To: at})
+		if p.Closed.Rules != `"later", "wrong"` || p.Closed.LimitsAccess() || p.Caveats.LaterRules != "" {
+			t.Errorf("the rewind says %+v", p)
+		}
+		w.edit(func(e *bucket.Editor) error {
+			inForce, err := e.Schedule()
+			if len(inForce) != 1 || inForce[0].ID != "logs" {
+				t.Errorf("in force are %+v", inForce)
+			}
+			return err
+		})
+		if got := d.ask("admin", "GET", "?lifecycle", "").Body.String(); !strings.Contains(got, "<ID>wrong</ID>") {
+			t.Errorf("the earlier rule is gone: %s", got)
+		}
+		if again := w.rewind(Rewinding{To: at}); !again.Empty() {
+			t.Errorf("the same rewind has more to do: %+v", again)
+		}
+	})
+}

@@ -8,10 +8,12 @@ import (
 	"holdfast/bucket/changes"
 )
 
-// Caveats say how the lifecycle rules bear on a rewind that keeps later work.
+// Caveats say how the lifecycle rules bear on a rewind of a part, or one that keeps later work.
 type Caveats struct {
 	RulesUndone bool // what the undone rules have deleted has another author
 	MayExpire   bool // objects return under rules that count from their old dates
+
+	LaterRules string // those that were set after the chosen time, and stay in force
 }
 
 // surroundings follows the settings under which the objects of a rewind return. Repairs of settings come first.

@@ -138,6 +138,7 @@ func (m mending) plan() (Plan, error) {
 		around.add(r, m.To)
 	}
 	p.Remade, p.Caveats = around.remade, around.Caveats
+	p.Caveats.LaterRules = guard.LaterRules()
 	p.Closed = guard.Closed
 	p.Exposed = guard.Exposed
 	if m.Planned != nil {

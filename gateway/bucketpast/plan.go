@@ -135,6 +135,7 @@ func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, prese
 		}
 	}
 	p.Closed = guard.Closed
+	p.Caveats.LaterRules = guard.LaterRules()
 	p.Exposed = guard.Exposed
 	p.Access = p.Access && p.Existed
 	if !p.Existed && !p.Exists && p.Empty() { // an interrupted rewind may have left rows

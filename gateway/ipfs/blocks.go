@@ -17,11 +17,13 @@ import (
 const readBytes = 8 << 20
 
 // Blocks returns all blocks of a table, published or not.
-func Blocks(r table.Reader) dag.Source { return source{r, findBlock} }
+func Blocks(r table.Reader) dag.Source {
+	return source{r, func(_ context.Context, b *bucket.Bucket, c cid.Cid) (*bucket.Object, error) { return findBlock(b, c) }}
+}
 
 type source struct {
 	table table.Reader
-	find  func(*bucket.Bucket, cid.Cid) (*bucket.Object, error)
+	find  func(context.Context, *bucket.Bucket, cid.Cid) (*bucket.Object, error)
 }
 
 func findBlock(b *bucket.Bucket, c cid.Cid) (*bucket.Object, error) { return find(b, blockKey(c)) }
@@ -40,7 +42,7 @@ func (s source) Get(ctx context.Context, cids []cid.Cid, linksOnly bool) ([]dag.
 	err := view(ctx, s.table, func(b *bucket.Bucket) error {
 		for i, size := 0, int64(0); i < len(cids) && size < readBytes; i++ {
 			c := cids[i]
-			o, err := s.find(b, c)
+			o, err := s.find(ctx, b, c)
 			switch {
 			case err != nil:
 				return err

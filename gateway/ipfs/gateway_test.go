@@ -69,6 +69,26 @@ func TestGatewayServesOnlyWhatIsPublished(t *testing.T) {
 	}
 }
 
+func TestAViewOfThePastServesOnlyWhatIsStillPublished(t *testing.T) {
+	past, present := &tabletest.Memory{}, &tabletest.Memory{}
+	menu, wages, later := raw("menu"), raw("wages"), raw("later")
+	for _, s := range []*tabletest.Memory{past, present} {
+		for _, b := range []dag.Block{menu, wages, later} {
+			store(t, s, carOf(b))
+		}
+		must(ipfs.Publish(t.Context(), s, menu.CID))
+	}
+	must(ipfs.Publish(t.Context(), past, wages.CID))
+	must(ipfs.Publish(t.Context(), present, later.CID))
+	h := trustless.NewHandler(past, nil)
+	h.LimitTo(present)
+	for root, want := range map[string]int{menu.CID.String(): 200, wages.CID.String(): 404, later.CID.String(): 404} {
+		if got := call(h, "GET", "/ipfs/"+root+"?format=raw", ""); got.Code != want {
+			t.Errorf("%s gets %d, and not %d", root, got.Code, want)
+		}
+	}
+}
+
 type slowClient struct{ *httptest.ResponseRecorder }
 
 func (c slowClient) Write(p []byte) (int, error) {

@@ -62,18 +62,42 @@ func Unpublish(ctx context.Context, s table.Store, root cid.Cid) error {
 }
 
 // Public returns the blocks of published roots. All others are absent: their rows are not even looked up.
-func Public(r table.Reader) dag.Source { return source{r, findPublic} }
+func Public(r table.Reader) dag.Source { return StillPublic(r, nil) }
 
-func findPublic(b *bucket.Bucket, c cid.Cid) (*bucket.Object, error) {
+// StillPublic is Public for an earlier table. The present one, unless it is nil, must have the root published too.
+//
+// SPEC: A view of the past serves no IPFS root that is unpublished now.
+func StillPublic(past, present table.Reader) dag.Source {
+	return source{past, func(ctx context.Context, b *bucket.Bucket, c cid.Cid) (*bucket.Object, error) {
+		return findPublic(b, c, func(mark string) (bool, error) { return hasMarks(ctx, b, present, mark) })
+	}}
+}
+
+func hasMarks(ctx context.Context, b *bucket.Bucket, present table.Reader, key string) (bool, error) {
+	mark, err := find(b, key)
+	if mark == nil || present == nil {
+		return mark != nil, err
+	}
+	mark = nil
+	err = view(ctx, present, func(now *bucket.Bucket) (err error) {
+		mark, err = find(now, key)
+		return err
+	})
+	return mark != nil, err
+}
+
+func findPublic(b *bucket.Bucket, c cid.Cid, isPublished func(mark string) (bool, error)) (*bucket.Object, error) {
 	for q := (bucket.Query{Prefix: publicRows + hashText(c) + "/", Max: 4}); ; {
 		page, err := b.List(q)
 		if err != nil {
 			return nil, err
 		}
 		for _, o := range page.Items {
-			if mark, err := find(b, publishedKey(o.Key)); err != nil {
+			published, err := isPublished(publishedKey(o.Key))
+			if err != nil {
 				return nil, err
-			} else if mark != nil {
+			}
+			if published {
 				return findBlock(b, c)
 			}
 		}

@@ -55,7 +55,7 @@ func (s source) Stream(ctx context.Context, cids iter.Seq[cid.Cid], visit func(d
 func (s source) leadingLeaves(ctx context.Context, cids iter.Seq[cid.Cid]) (run leafRun, err error) {
 	err = view(ctx, s.table, func(b *bucket.Bucket) error {
 		for c := range cids {
-			o, err := s.find(b, c)
+			o, err := s.find(ctx, b, c)
 			if err != nil || o == nil || o.Size < leastStreamed || !isLeaf(c, o) || sizeOf(o.Chunks) != o.Size {
 				return err
 			}

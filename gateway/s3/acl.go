@@ -183,12 +183,16 @@ func (c *call) readACL() (func(owner string, s bucket.Settings) (bucket.ACL, err
 	}, err
 }
 
-func (c *call) replyACL(acl bucket.ACL) error {
+// replyACL reports the grants that are in effect under a bucket's settings.
+func (c *call) replyACL(acl bucket.ACL, s bucket.Settings) error {
 	const typed = ` xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type=`
 	d := newDocument("AccessControlPolicy")
 	d.user("Owner", acl.Owner)
 	d.open("AccessControlList")
 	for _, g := range acl.Grants {
+		if g.Group != bucket.OneUser && s.IgnorePublic {
+			continue
+		}
 		d.open("Grant")
 		if g.Group == bucket.OneUser {
 			d.openWith("Grantee", typed+`"CanonicalUser"`)
@@ -214,7 +218,7 @@ func (c *call) getBucketACL() error {
 	if err != nil {
 		return err
 	}
-	return c.replyACL(s.ACL)
+	return c.replyACL(s.ACL, s)
 }
 
 func (c *call) putBucketACL() error {
@@ -236,11 +240,11 @@ func (c *call) putBucketACL() error {
 }
 
 func (c *call) getObjectACL() error {
-	o, _, err := c.object(accesskeys.Read, bucket.MayReadACL)
+	o, s, err := c.object(accesskeys.Read, bucket.MayReadACL)
 	if err != nil {
 		return err
 	}
-	return c.replyACL(o.ACL)
+	return c.replyACL(o.ACL, s)
 }
 
 func (c *call) putObjectACL() error {

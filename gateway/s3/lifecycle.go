@@ -18,16 +18,17 @@ const (
 	maxNewerVersions = 100
 )
 
+const lifecycleRoot = "LifecycleConfiguration"
+
 func (c *call) putLifecycle() error {
-	const root = "LifecycleConfiguration"
 	var config bucket.Rules
-	if err := c.readSettings(root, maxRulesXML, &config); err != nil {
+	if err := c.readSettings(lifecycleRoot, maxRulesXML, &config); err != nil {
 		return err
 	}
 	if err := checkRules(config.Rules); err != nil {
 		return err
 	}
-	text, err := encodeXML(root, config)
+	text, err := encodeXML(lifecycleRoot, config)
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func checkRules(rules []bucket.Rule) error {
 			return invalidArgument("Each rule needs an ID of its own, of at most %d bytes.", maxRuleID)
 		}
 		ids[r.ID] = true
-		if r.Status != "Enabled" && r.Status != "Disabled" {
+		if r.Status != ruleEnabled && r.Status != ruleDisabled {
 			return malformed("Status must be Enabled or Disabled.")
 		}
 		if err := checkFilter(r); err != nil {

@@ -1,8 +1,10 @@
 package s3
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
+	"slices"
 
 	"holdfast/bucket"
 	"holdfast/bucket/table"
@@ -148,11 +150,41 @@ func blockOf(b *bucket.Bucket) (block publicAccessBlock, err error) {
 }
 
 func (c *call) putPublicAccess() error {
-	var block publicAccessBlock
-	if err := c.readSettings(publicAccessRoot, maxSettingsXML, &block); err != nil {
+	var asked blockRequest
+	if err := c.readSettings(publicAccessRoot, maxSettingsXML, &asked); err != nil {
 		return err
 	}
-	return c.update(c.mayAdminister, func(_ table.Tx, e *bucket.Editor) error { return setBlock(e, block) })
+	return c.update(c.mayAdminister, func(_ table.Tx, e *bucket.Editor) error {
+		before, err := blockOf(e.Bucket)
+		if err != nil { // the settings repeat the flag that matters most
+			before = publicAccessBlock{IgnorePublicAcls: e.IgnorePublic}
+		}
+		return setBlock(e, asked.appliedTo(before))
+	})
+}
+
+// blockRequest is the body of PutPublicAccessBlock. A flag that it does not name is nil.
+type blockRequest struct{ BlockPublicAcls, IgnorePublicAcls, BlockPublicPolicy, RestrictPublicBuckets *bool }
+
+// appliedTo returns the block after the request. Many clients send false for each flag that their user has not named,
+// and a user may not know that a new bucket ignores public ACLs.
+//
+// SPEC: A request that sets any flag keeps the flags that it does not name, and never clears `IgnorePublicAcls`.
+func (r blockRequest) appliedTo(before publicAccessBlock) publicAccessBlock {
+	isSet := func(flag *bool) bool { return flag != nil && *flag }
+	if !slices.ContainsFunc([]*bool{r.BlockPublicAcls, r.IgnorePublicAcls, r.BlockPublicPolicy, r.RestrictPublicBuckets}, isSet) {
+		return publicAccessBlock{}
+	}
+	after := publicAccessBlock{
+		BlockPublicAcls:       *cmp.Or(r.BlockPublicAcls, &before.BlockPublicAcls),
+		IgnorePublicAcls:      isSet(r.IgnorePublicAcls) || before.IgnorePublicAcls,
+		BlockPublicPolicy:     *cmp.Or(r.BlockPublicPolicy, &before.BlockPublicPolicy),
+		RestrictPublicBuckets: *cmp.Or(r.RestrictPublicBuckets, &before.RestrictPublicBuckets),
+	}
+	if after.BlockPublicPolicy && before.RestrictPublicBuckets { // it would put a public policy back in force
+		after.RestrictPublicBuckets = true
+	}
+	return after
 }
 
 func (c *call) deletePublicAccess() error {

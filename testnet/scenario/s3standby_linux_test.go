@@ -48,6 +48,13 @@ func TestS3HistoriesWithStandbys(t *testing.T) {
 	if a := s.send(http.MethodGet, s.acknowledged[0], nil, nil); a.status != http.StatusForbidden {
 		t.Errorf("a key that was removed at a standby gets %d", a.status)
 	}
+	// Each machine has its own file of tokens, so the writer would not hear of this.
+	r, err = other.Run(t.Context(), "ipfs", "token", "add", "pins")
+	wantCode(t, r, err, 0)
+	r, err = other.Run(t.Context(), "ipfs", "token", "remove", "pins")
+	if wantCode(t, r, err, exitNoRight); !strings.Contains(r.String(), "on the machine whose gateway writes") {
+		t.Errorf("a removal from a file that the writer does not read: %s", r)
+	}
 }
 
 func TestANewPairAfterATheftHasNoOldKeys(t *testing.T) {

@@ -5,14 +5,13 @@ import (
 
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/gateway/bucketaccess"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
 )
 
 // closedAccess returns nil if nothing stays closed.
 func (r rewind) closedAccess(p bucketpast.Plan, dry bool) *messages.ClosedAccess {
-	if p.Closed == (bucketaccess.Closed{}) {
+	if !p.Closed.LimitsAccess() {
 		return nil
 	}
 	c := &messages.ClosedAccess{Policy: p.Closed.Policy, Block: p.Closed.Block, ACL: p.Closed.ACL, Objects: p.Closed.Objects}

@@ -63,7 +63,12 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	if r.Undo != nil && !r.Reopen {
 		r.warnOfReach(a, p, left)
 	}
-	if p.Caveats.MayExpire {
+	if text := p.Closed.RulesText(r.name); text != "" {
+		a.WarnAs(messages.WarnRewindLimited, "%s", text)
+	}
+	if p.Caveats.LaterRules != "" && !p.Empty() {
+		a.WarnAs(messages.WarnRewindLimited, "these lifecycle rules were set after that time and stay in force, so they may delete the objects again: %s", p.Caveats.LaterRules)
+	} else if p.Caveats.MayExpire {
 		a.WarnAs(messages.WarnRewindLimited, "the bucket's lifecycle rules count from the old dates, so they may delete the objects again")
 	}
 	if p.Unnamed > 0 {

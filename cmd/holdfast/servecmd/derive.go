@@ -182,9 +182,9 @@ func keyRevoke(a *cli.App) *cobra.Command {
 					a.Printf("revoked the derived key %s\n", target)
 				}
 			}
-			share(c.Context(), a, config)
+			err = share(c.Context(), a, config, config.Home.AccessKeyFile(config.Name))
 			warnUnmatched(c.Context(), a, args[0], args[1:])
-			return nil
+			return err
 		},
 	}
 }

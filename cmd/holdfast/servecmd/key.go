@@ -88,7 +88,7 @@ func keyAdd(a *cli.App) *cobra.Command {
 			if f.id == "" {
 				err = addKey(c.Context(), config, k)
 			} else {
-				err = readdKey(c.Context(), a, config, k)
+				err = readdKey(c.Context(), a, config, k, len(f.allow) > 0 || f.create)
 			}
 			if err != nil {
 				return err
@@ -318,8 +318,7 @@ func keyRemove(a *cli.App) *cobra.Command {
 			} else {
 				a.Printf("removed access key %s (%s)\n", k.Name, k.ID)
 			}
-			share(c.Context(), a, config)
-			return nil
+			return share(c.Context(), a, config, config.Home.AccessKeyFile(config.Name))
 		},
 	}
 }

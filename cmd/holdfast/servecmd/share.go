@@ -3,11 +3,13 @@ package servecmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"holdfast/bucket/accesskeys"
 	"holdfast/bucket/tablestore"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
 	"holdfast/gateway"
 )
 
@@ -17,7 +19,9 @@ import (
 const vaultTime = 15 * time.Second
 
 // share brings a removal, a revocation or a lift to the vault, or says that the vault lacks it.
-func share(ctx context.Context, a *cli.App, c gateway.Config) {
+//
+// SPEC: If another machine's gateway writes, and does not read the same file, the command fails and says to repeat it there.
+func share(ctx context.Context, a *cli.App, c gateway.Config, file string) error {
 	ctx, cancel := context.WithTimeout(ctx, vaultTime)
 	defer cancel()
 	const notYet = "this change is in force on this machine, but is not in the vault yet"
@@ -28,18 +32,32 @@ func share(ctx context.Context, a *cli.App, c gateway.Config) {
 	case errors.Is(err, gateway.ErrOtherVersion):
 		a.Warn(notYet + ", because the gateway runs an older program; restart it with this program")
 	case errors.Is(err, tablestore.ErrStandby), errors.Is(err, tablestore.ErrOtherWriter):
-		a.Warn(notYet + ", because another gateway writes; repeat the command on that machine, unless both share their key file")
+		if !gateway.WriterReads(ctx, file) {
+			return exit.WithHint(fmt.Errorf("this change is in force only on this machine: %w", err), exit.NoRight,
+				"run the same command on the machine whose gateway writes")
+		}
+		a.Warn("the gateway that writes follows the same file, but the vault may lack this change until this machine's gateway writes")
 	default:
 		a.Warn(notYet + ", so other gateways and copies lack it; this machine's gateway stores it there as soon as it can write; " +
 			"holdfast status says why it cannot")
 	}
+	return nil
 }
 
-// readdKey adds a key that has existed before, and lifts its removal if there was one.
-func readdKey(ctx context.Context, a *cli.App, c gateway.Config, k accesskeys.Key) error {
+// readdKey adds a key that has existed before, and lifts its removal if there was one. A removed key may have had fewer
+// rights than the default, so it needs them named.
+func readdKey(ctx context.Context, a *cli.App, c gateway.Config, k accesskeys.Key, namesRights bool) error {
 	fetching, stopFetching := context.WithTimeout(ctx, vaultTime)
 	defer stopFetching()
 	unread := gateway.FetchRevocations(fetching, c, k)
+	book, err := accesskeys.LoadBook(c.BookFile())
+	if err != nil {
+		return explainKeys(err)
+	}
+	if !namesRights && book.HasRemoved(k) {
+		return exit.WithHint(errors.New("this key had been removed, so its rights must be named; nothing was changed"), exit.Usage,
+			"add --allow RIGHT; for all rights: --allow all --create-buckets")
+	}
 	locking, stopLocking := context.WithTimeout(ctx, keyLockTime)
 	defer stopLocking()
 	lifted, err := accesskeys.Readd(locking, c.Home.AccessKeyFile(c.Name), k)
@@ -51,7 +69,7 @@ func readdKey(ctx context.Context, a *cli.App, c gateway.Config, k accesskeys.Ke
 	}
 	if lifted {
 		a.Say("this key had been removed, and works again; the derived keys that were revoked stay refused")
-		share(ctx, a, c)
+		return share(ctx, a, c, c.Home.AccessKeyFile(c.Name))
 	}
 	return nil
 }

@@ -139,8 +139,7 @@ func removeToken(ctx context.Context, a *cli.App, c gateway.Config, args []strin
 	default:
 		a.Printf("removed token %s (%s)\n", k.Name, k.ID)
 	}
-	share(ctx, a, c)
-	return nil
+	return share(ctx, a, c, c.TokenFile())
 }
 
 func explainTokens(err error) error {

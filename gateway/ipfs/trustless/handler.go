@@ -29,6 +29,7 @@ type Handler struct {
 	// SpoolDir is the folder for the encrypted files of spooled answers. Empty is the system's temporary folder.
 	SpoolDir string
 
+	table           table.Reader
 	source          dag.Source
 	state           func() table.State
 	report          func(error)
@@ -37,8 +38,11 @@ type Handler struct {
 
 // NewHandler returns a gateway. Report gets the table's failures, concurrently; it may be nil.
 func NewHandler(r table.Store, report func(error)) *Handler {
-	return &Handler{"", ipfs.Public(r), r.State, report, semaphore.NewWeighted(directTurns), semaphore.NewWeighted(spooledTurns)}
+	return &Handler{"", r, ipfs.Public(r), r.State, report, semaphore.NewWeighted(directTurns), semaphore.NewWeighted(spooledTurns)}
 }
+
+// LimitTo makes a handler of an earlier table serve only the roots that the present one has published too. It comes before the first request.
+func (h *Handler) LimitTo(present table.Reader) { h.source = ipfs.StillPublic(h.table, present) }
 
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Access-Control-Allow-Origin", "*")

@@ -221,3 +221,35 @@ func TestANewBucketIgnoresPublicACLs(t *testing.T) {
 	g.want("200", "", "GET /fresh", "")
 	g.want("200", "", "GET /fresh/a", "")
 }
+
+func TestARequestThatBlocksOpensNothing(t *testing.T) {
+	g := newGateway(t, false, s3.Config{Anonymous: true}, nil)
+	g.want("200", "owner", "PUT /fresh", "", "X-Amz-Acl: public-read")
+	g.want("200", "owner", "PUT /fresh/a", "", "X-Amz-Acl: public-read")
+	wantPublic := func(want bool) {
+		t.Helper()
+		for _, path := range []string{"/fresh", "/fresh/a"} {
+			g.want(map[bool]string{true: "200", false: forbidden}[want], "", "GET "+path, "")
+			if acl := g.want("200", "owner", "GET "+path+"?acl", "").body; strings.Contains(acl, "AllUsers") != want {
+				t.Errorf("the ACL of %s is not the one in effect: %s", path, acl)
+			}
+		}
+	}
+	put := func(flags string) {
+		g.want("200", "owner", "PUT /fresh?publicAccessBlock", "<PublicAccessBlockConfiguration>"+flags+"</PublicAccessBlockConfiguration>")
+	}
+	const allowACLs = "<BlockPublicAcls>false</BlockPublicAcls><IgnorePublicAcls>false</IgnorePublicAcls>"
+	for _, flags := range []string{
+		"<RestrictPublicBuckets>true</RestrictPublicBuckets>",
+		"<BlockPublicAcls>true</BlockPublicAcls>",
+		allowACLs + "<BlockPublicPolicy>true</BlockPublicPolicy><RestrictPublicBuckets>false</RestrictPublicBuckets>",
+	} {
+		put(flags)
+		wantPublic(false)
+		g.shows("/fresh?publicAccessBlock", "<RestrictPublicBuckets>true<")
+	}
+	put("<IgnorePublicAcls>true</IgnorePublicAcls><BlockPublicPolicy>false</BlockPublicPolicy><RestrictPublicBuckets>false</RestrictPublicBuckets>")
+	g.shows("/fresh?publicAccessBlock", "<RestrictPublicBuckets>false<")
+	put(allowACLs)
+	wantPublic(true)
+}
