@@ -31,8 +31,24 @@ func (s Snapshot) Shows(text, name string) bool {
 // Spell returns a typed path as the tree has it. A name that is there stays. Another is replaced by the
 // one name of its folder that looks the same: with accents in the other Unicode form, with the characters
 // that holdfast shows as escapes, or, in a snapshot from Windows, in another case. What is absent or
-// unreadable stays as it was typed, for the reader to report. The error is ErrSpelling.
+// unreadable stays as it was typed, for the reader to report. Links among its folders are followed: see ThroughLinks.
+// The error is ErrSpelling.
 func (s Snapshot) Spell(ctx context.Context, src Source, path string) (string, error) {
+	path, err := s.spellNames(ctx, src, path)
+	if err != nil {
+		return path, err
+	}
+	real, found := ThroughLinks(s.Root, path, func(folder seal.ChunkID, name string) *Node {
+		n, _ := lookIn(ctx, src, folder, name) // the reader meets the same error
+		return n
+	})
+	if found && real != treepath.Join(path) {
+		return real, nil
+	}
+	return path, nil
+}
+
+func (s Snapshot) spellNames(ctx context.Context, src Source, path string) (string, error) {
 	if s.FromWindows() {
 		path = strings.ReplaceAll(path, `\`, "/")
 	} else if visible.Unmistakable(path) {

@@ -53,7 +53,7 @@ func (h *historian) versions(ctx context.Context, snaps []catalog.Snapshot, type
 	current, nodes, number := map[series]*Version{}, map[series]*snapshot.Node{}, 0
 	for i := range snaps {
 		s := &snaps[i]
-		path := h.spell(ctx, *s, typed)
+		path := h.throughLinks(ctx, *s, h.spell(ctx, *s, typed))
 		n, known := h.stateIn(ctx, h.Reader, *s, path)
 		key := series{device: s.Maker(), origin: s.OriginID(), host: s.Info.Host}
 		if n != nil && n.Type == snapshot.Dir && !s.Holds(path) {
@@ -87,6 +87,23 @@ func (h *historian) spell(ctx context.Context, s catalog.Snapshot, path string) 
 			}
 		})
 	}
+	return path
+}
+
+// throughLinks follows the links among a path's folders, which may lead elsewhere in each snapshot.
+func (h *historian) throughLinks(ctx context.Context, s catalog.Snapshot, path string) string {
+	if !s.Open || !s.MayHold(path) {
+		return path
+	}
+	h.with(s, func(t *trees) {
+		real, found := snapshot.ThroughLinks(s.Info.Root, path, func(folder seal.ChunkID, name string) *snapshot.Node {
+			n, _ := h.child(ctx, t, lookup{folder, name}) // stateIn meets the same error
+			return n
+		})
+		if found {
+			path = real
+		}
+	})
 	return path
 }
 
@@ -168,20 +185,27 @@ func (l *lookups) find(ctx context.Context, t *trees, path string) (n *snapshot.
 		if n == nil || n.Type != snapshot.Dir {
 			return nil, nil
 		}
-		key := lookup{n.Tree, name}
-		var ok bool
-		if n, ok = l.known.Get(key); ok {
-			continue
-		}
-		switch n, err = snapshot.Find(ctx, t, key.folder, name); {
-		case errors.Is(err, snapshot.ErrNotFound):
-			l.known.Put(key, nil, 100, 1)
-		case err != nil:
+		if n, err = l.child(ctx, t, lookup{n.Tree, name}); err != nil {
 			return nil, err
-		default:
-			n = new(*n) // lets go of the rest of the folder
-			l.known.Put(key, n, briefSize(n)+len(wire.MustEncode(n)), 1)
 		}
 	}
+	return n, nil
+}
+
+// child returns nil for a name that its folder lacks.
+func (l *lookups) child(ctx context.Context, t *trees, key lookup) (*snapshot.Node, error) {
+	if n, ok := l.known.Get(key); ok {
+		return n, nil
+	}
+	n, err := snapshot.Find(ctx, t, key.folder, key.name)
+	if errors.Is(err, snapshot.ErrNotFound) {
+		l.known.Put(key, nil, 100, 1)
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	n = new(*n) // lets go of the rest of the folder
+	l.known.Put(key, n, briefSize(n)+len(wire.MustEncode(n)), 1)
 	return n, nil
 }
