@@ -47,6 +47,9 @@ func (v *Vault) warnOfBackup(stored backup.Result) {
 	if len(stored.NewKeys) > 0 {
 		v.warnf("secret keys and the recovery kit are left out of this and later backups: %q", stored.NewKeys)
 	}
+	for _, f := range stored.Findings {
+		v.options.Warn(f.Text)
+	}
 	for _, s := range stored.Undumped {
 		v.warnf("%s is running in %q, and a copy of its files may not start; back up a dump of it", s.Product, s.Dir)
 	}

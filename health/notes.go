@@ -113,6 +113,7 @@ func fewNames(names []string) string {
 func (f Facts) unreadText() string {
 	topics := map[news.NewsKind]string{
 		news.NewsCharter: "rules", news.NewsEnrolled: "machines", news.NewsRevoked: "machines", news.NewsIgnoreFile: "ignore files",
+		news.NewsLeftOut: "files left out", news.NewsRotten: "damaged files",
 	}
 	var about []string
 	for _, n := range f.Unread {

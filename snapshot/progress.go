@@ -45,7 +45,7 @@ type Event struct {
 	KeptAt string // its path on the disk
 	// KeptSet says that KeptAt is a folder which stays as a whole, because its files must fit together.
 	KeptSet bool
-	// Reason goes with Excluded in a backup, and names the rule for a person. It is empty for archiver.Options.Excludes.
+	// Reason goes with Excluded in a backup, and names the rule for a person.
 	Reason string
 }
 

@@ -2,16 +2,12 @@ package backup
 
 import (
 	"path/filepath"
-	"slices"
-	"strings"
 
-	"holdfast/internal/system/atomicfile"
 	"holdfast/node/nodehost"
 	"holdfast/p2p/network/pass"
 	"holdfast/recovery/keptkit"
 	"holdfast/snapshot/archiver"
 	"holdfast/store/seats"
-	"holdfast/vault"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 )
@@ -48,21 +44,4 @@ func keyNames() []string {
 // SPEC: The same entries, and `node`, are left out of any other folder that has a profile at `vaults/NAME/profile`.
 func otherHomes() archiver.Homes {
 	return archiver.Homes{KeyNames: append(keyNames(), "node"), IsProfile: local.IsProfile}
-}
-
-// noteKeys returns those of the paths that no backup has left out before, and remembers them in the vault's cache.
-func noteKeys(s *vault.Session, paths []string) (fresh []string) {
-	const limit = 1 << 20
-	file := filepath.Join(s.Replica.History.Dir, "keys-left-out")
-	text, _ := local.ReadLimited(file, limit) // without it, they are named once more
-	known := strings.Split(string(text), "\x00")
-	for _, path := range paths {
-		if !slices.Contains(known, path) {
-			fresh = append(fresh, path)
-		}
-	}
-	if len(fresh) > 0 {
-		_ = atomicfile.WriteOwned(file, []byte(strings.Join(append(known, fresh...), "\x00")), 0o600) // likewise
-	}
-	return fresh
 }

@@ -37,6 +37,8 @@ type Result struct {
 	backuprun.Result
 	// NewKeys are those of Notes.Keys that no earlier backup of this vault has left out, as far as this machine knows.
 	NewKeys []string
+	// Findings name what has dropped out of the backup, may have rotted, or quotes the recovery words.
+	Findings []Finding
 	// Undumped are the running servers whose files the snapshot has, and that no job dumps. They need not be torn.
 	Undumped []jobs.Server
 }
@@ -79,7 +81,9 @@ func Run(ctx context.Context, s *vault.Session, req Request) (Result, error) {
 	}
 	guard.accept()
 	lossalarm.WarnAfter(ctx, s, stored, req.warn)
-	return Result{Result: stored, NewKeys: noteKeys(s, stored.Notes.Keys), Undumped: dumps.Lacking(markers)}, nil
+	r := Result{Result: stored, NewKeys: notYetNamed(s, namedKeys, stored.Notes.Keys), Undumped: dumps.Lacking(markers)}
+	r.Findings = findingsOf(s, r)
+	return r, nil
 }
 
 // DryRun is vault.DryRun with the rules of Run. The session may be nil.
@@ -97,7 +101,7 @@ func (req Request) Selection(h local.Home, s *vault.Session) backuprun.Backup {
 	if s != nil {
 		b.Archive.Network = s.Replica.Charter().Network
 		kit := keptkit.NewMatcher(h, s.Replica.Profile)
-		b.Archive.Keys.Kit = kit
+		b.Archive.Keys.Files = kit
 		if b.Stream != nil && !b.Object {
 			b.Stream = kit.Guard(path.Base(b.Name), b.Stream)
 		}

@@ -6,17 +6,21 @@ import (
 
 	"holdfast/app/backup/servers"
 	"holdfast/internal/system/subpath"
+	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
 	"holdfast/vault/jobs"
 )
 
 const keyWithoutDump = "without-dump"
 
-// FindServers walks the sources for the data folders of PostgreSQL and MySQL.
-func FindServers(ctx context.Context, s Sources) []servers.Server {
+// Survey walks the sources once, for the data folders of PostgreSQL and MySQL, and for links that lead outside.
+func (p *Plan) Survey(ctx context.Context) {
 	var markers servers.Markers
-	s.walk(ctx, s.Paths, archiver.Options{Seen: markers.Watch()})
-	return markers.WithRecipe()
+	links := NewLinkSearch(p.Draft.Jobs)
+	p.Sources.walk(ctx, p.Sources.Paths, archiver.Options{Seen: markers.Watch(), LinkOutside: links.add})
+	p.Servers = markers.WithRecipe()
+	excluded, _ := snapshot.Excluding(p.Exclude, nil) // they have been checked
+	p.Links = slices.DeleteFunc(links.Found, func(l Link) bool { return excluded.Excludes(snapshot.PathIn(l.Path)) })
 }
 
 // DumpJob returns the job that stores a server's dump, with the vault, schedule and keep rules of another.

@@ -67,7 +67,7 @@ const (
 	ScheduleDrill                    // it needs a snapshot
 	AddOffsite                       // or offer a copy
 	NameNoJob                        // nothing on this machine uses the vault
-	NameServers                      // that no job dumps
+	NameServers                      // that no job dumps, and the folders that are only linked
 	endOfSteps
 )
 

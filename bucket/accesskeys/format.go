@@ -117,3 +117,15 @@ func encode(s *Set) ([]byte, error) {
 	_, err := decode(text.Bytes())
 	return text.Bytes(), err
 }
+
+// IsFile reports whether a text is a file of access keys or tokens that has any.
+func IsFile(content []byte) bool {
+	if !bytes.Contains(content, []byte("[[key]]")) {
+		return false
+	}
+	if bytes.HasPrefix(content, []byte(heading)) { // also after a mistake in it
+		return true
+	}
+	s, err := decode(content)
+	return err == nil && len(s.keys) > 0
+}

@@ -56,12 +56,8 @@ func (m crowded) Run() int {
 //	webhook FILE                 appends each message to a file; sets WEBHOOK
 func TestScripts(t *testing.T) {
 	race.Skip(t, "starts the program hundreds of times")
-	testscript.Run(t, scriptsIn(t, "testdata/script"))
-}
-
-func scriptsIn(t *testing.T, dir string) testscript.Params {
-	return testscript.Params{
-		Dir: dir,
+	testscript.Run(t, testscript.Params{
+		Dir: "testdata/script",
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("HOLDFAST_HOME", e.WorkDir+"/home")
 			e.Setenv("HOLDFAST_CACHE", e.WorkDir+"/cache")
@@ -90,7 +86,7 @@ func scriptsIn(t *testing.T, dir string) testscript.Params {
 			return effort.All(), nil
 		},
 		RequireUniqueNames: true,
-	}
+	})
 }
 
 func runAtEnd(ts *testscript.TestScript, neg bool, args []string) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"holdfast/internal/system/subpath"
+	"holdfast/recovery/keptkit"
 	"holdfast/snapshot"
-	"holdfast/snapshot/archiver"
 	"holdfast/vault/catalog"
 )
 
@@ -22,7 +22,7 @@ type StoredKit struct {
 // StoredKitSearch looks for a vault's kit in its snapshots, at the paths where this machine has or had a kit.
 type StoredKitSearch struct {
 	Catalog *catalog.Catalog
-	Kit     archiver.KitMatcher
+	Kit     *keptkit.Matcher
 	Paths   []string // absolute
 
 	spelled map[string][]string // Paths as a backup of a source would store them, by that source

@@ -1,13 +1,12 @@
 // Package errkind lets an error carry its kind from where it is declared. The kind decides the command's exit code,
-// and the error that the library documents. The package knows no error of holdfast and no hint. It stands on
-// diskfault.
+// and the error that the library documents. The package knows no error of holdfast and no hint. It stands on the
+// standard library.
 package errkind
 
 import (
 	"errors"
 	"io/fs"
-
-	"holdfast/internal/system/diskfault"
+	"syscall"
 )
 
 // Kind is a class of failures. Mark makes it a target for errors.Is.
@@ -87,9 +86,12 @@ func (c carried) Error() string { return c.text }
 
 // Of returns the kind of an error, or None.
 func Of(err error) Kind {
-	ofSystem := map[Kind]bool{Full: diskfault.Of(err).LacksRoom(), Invalid: errors.Is(err, fs.ErrInvalid)}
+	ofSystem := map[Kind]error{Full: syscall.ENOSPC, Invalid: fs.ErrInvalid}
 	for _, kind := range All() {
-		if errors.Is(err, carried(kind)) || ofSystem[kind] {
+		if errors.Is(err, carried(kind)) {
+			return kind
+		}
+		if cause, ok := ofSystem[kind]; ok && errors.Is(err, cause) {
 			return kind
 		}
 	}

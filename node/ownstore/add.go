@@ -56,9 +56,6 @@ type edit struct {
 	Store
 	l    seats.Layout
 	tell func(string)
-
-	reviewer func(context.Context, Gaps) error // see Replacement.Review
-	files    files                             // nil for those of the system
 }
 
 func (e *edit) save() error {
@@ -104,7 +101,7 @@ func (e *edit) admit(path string, leaving seats.Folder) (seats.Folder, error) {
 		}
 	}
 	if err := e.furnish(e.l, f); err != nil {
-		return f, blame(f, err)
+		return f, err
 	}
 	e.l.Folders = append(e.l.Folders, f)
 	return f, e.save()

@@ -6,7 +6,6 @@ import (
 	"syscall"
 
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 	"holdfast/store/disk"
@@ -58,9 +57,6 @@ func CauseOf(why error) string {
 	case probe.ReadOnly:
 		return "its disk is read-only"
 	case probe.Full:
-		if diskfault.Of(why) == diskfault.NoInodes {
-			return "its disk has no inodes left"
-		}
 		return "its disk has no room left"
 	case probe.Denied:
 		return "the node's user may not write to its disk"

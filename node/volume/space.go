@@ -9,7 +9,6 @@ import (
 	"syscall"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/diskspace"
 	"holdfast/node/nodeconfig"
 	"holdfast/store"
@@ -19,7 +18,7 @@ import (
 // What is left on the disk for the ledgers and the book: shards do not get it.
 const (
 	ReservedBytes  = seats.LedgersReserve
-	ReservedInodes = seats.InodesReserve
+	ReservedInodes = 64
 )
 
 // roomForShards is what the file system of a volume has for shards, less than nothing if it has
@@ -60,7 +59,7 @@ func lowOnDisk(dir string) error {
 		return fmt.Errorf("its disk has %d MiB left, and the last %d are reserved for the ledgers: %w", free>>20, int64(ReservedBytes)>>20, syscall.ENOSPC)
 	}
 	if inodes := InodesOnDisk(dir); inodes <= ReservedInodes {
-		return fmt.Errorf("its disk has %d inodes left, and the last %d are reserved for the ledgers: %w", inodes, ReservedInodes, diskfault.ErrNoInodes)
+		return fmt.Errorf("its disk has %d inodes left, and the last %d are reserved for the ledgers: %w", inodes, ReservedInodes, syscall.ENOSPC)
 	}
 	return nil
 }
@@ -116,7 +115,7 @@ func (p *Stores) Space(ctx context.Context) (capacity, free int64) {
 // InodesOnDisk returns how many files the file system of path can still take; a very large
 // number if it has no such limit, or does not say.
 func InodesOnDisk(path string) int64 {
-	free, _ := diskspace.Inodes(path)
+	free, _ := inodes(path)
 	return free
 }
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-
-	"holdfast/internal/system/diskfault"
+	"runtime"
+	"syscall"
 )
 
 // blockSize is the least that is given up for one read error.
@@ -42,11 +42,13 @@ func (s rescuing) Get(ctx context.Context, v Version, offset, length int64) (io.
 
 // isBadBlock is false for a server or a share that does not answer.
 func isBadBlock(err error) bool {
+	const badMessage, windowsCRC = syscall.EBADMSG, syscall.Errno(23) // what file systems with checksums report
 	var failed *fs.PathError
 	if !errors.As(err, &failed) {
 		return errors.Is(err, ErrUnreadable)
 	}
-	return diskfault.Of(err) == diskfault.Failing
+	isWindowsCRC := runtime.GOOS == "windows" && errors.Is(err, windowsCRC)
+	return isWindowsCRC || isAny(err, syscall.EIO, badMessage)
 }
 
 // rescued reads a range in parts. After an error, the next part is one block, so that another error names that block.

@@ -123,7 +123,10 @@ func (f *folder) flush(dir string) error {
 		return err
 	}
 	defer d.Close()
-	return atomicfile.UnlessUnable(d.Sync())
+	if err := d.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return nil
 }
 
 func (f *folder) removeOldParts() {

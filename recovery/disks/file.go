@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"holdfast/internal/system/diskfault"
 	"holdfast/store/disk"
 )
 
@@ -50,7 +49,7 @@ func (s *Set) trouble(path string, err error) {
 	if errors.Is(err, fs.ErrPermission) {
 		s.denied.Store(true)
 	}
-	if diskfault.Of(err) == diskfault.Failing {
+	if errors.Is(err, syscall.EIO) {
 		s.noteFailing(path)
 	}
 	if e := (*fs.PathError)(nil); errors.As(err, &e) {

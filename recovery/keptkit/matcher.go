@@ -4,36 +4,41 @@ import (
 	"bytes"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"holdfast/bucket/accesskeys"
 	"holdfast/internal/ident"
+	"holdfast/internal/typed"
 	"holdfast/node/identity"
+	"holdfast/seal"
+	"holdfast/snapshot/archiver"
 	"holdfast/vault/local"
 )
 
-// This file tells a vault's kit from other files, for a backup that must leave it out.
+// This file tells a vault's kit, and the other secret files that holdfast writes, from the files that a backup stores.
 
-// The 24 words have three to eight letters each. The limits leave room for a line break.
 const (
-	fewestWordBytes = 24*4 - 1
-	mostWordBytes   = 24*9 + 1
+	smallestSecret = 40 // bytes: one access key with the shortest fields
+	// mostPhrases limits the keys that are derived for one file. A list of words has a phrase every 256 words.
+	mostPhrases = 64
 )
 
-// Matcher recognises the kit, the page and the words of one vault, and any node's saved keys. It is an archiver.KitMatcher.
+// Matcher recognises the kit, the page and the words of one vault, and any saved node keys, pair file or file of access
+// keys. It is an archiver.SecretJudge.
 type Matcher struct {
 	vault ident.CID
 	owner ident.PublicKey
 	names map[string]bool // of the files at Paths
 	sizes map[int64]bool  // of the noted files, and of those in Dir
-	sums  map[string]bool // likewise
 }
 
 // NewMatcher reads only in the home. A kit may lie on a mount that does not answer.
 func NewMatcher(h local.Home, p local.Profile) *Matcher {
 	first, _ := p.FirstCharter() // no vault opens without it
-	m := &Matcher{vault: p.Vault, owner: first.Owner, names: map[string]bool{}, sizes: map[int64]bool{}, sums: map[string]bool{}}
+	m := &Matcher{vault: p.Vault, owner: first.Owner, names: map[string]bool{}, sizes: map[int64]bool{}}
 	for _, f := range append(readRecord(h), describeDir(h)...) {
-		m.sizes[f.size], m.sums[f.sum] = true, true
+		m.sizes[f.size] = true
 	}
 	for _, path := range Paths(h) {
 		m.names[filepath.Base(path)] = true
@@ -42,79 +47,92 @@ func NewMatcher(h local.Home, p local.Profile) *Matcher {
 }
 
 // Suspects reports whether a file is worth a look even if it has not changed. The usual names and the known sizes
-// cover a kit whose place was never noted.
+// cover a secret whose place was never noted.
 func (m *Matcher) Suspects(name string, size int64) bool {
-	if size < fewestWordBytes || size > fileLimit {
+	if size < smallestSecret || size > fileLimit {
 		return false
 	}
-	isUsual := strings.HasSuffix(name, "kit.txt") || strings.HasSuffix(name, "kit.html") || strings.HasSuffix(name, ".keys")
+	usual := []string{"kit.txt", "kit.html", ".keys", "pair.txt", "keys.toml", "tokens.toml"}
+	isUsual := slices.ContainsFunc(usual, func(end string) bool { return strings.HasSuffix(name, end) })
 	return isUsual || m.names[name] || m.sizes[size]
 }
 
-// Matches reports whether a file is the vault's kit. Under the name of a noted file, any text that opens the vault is one.
-// Under another name only an exact copy is, since a person's notes that quote the words have to be backed up.
+// Matches reports whether a file is one that no backup stores.
+func (m *Matcher) Matches(name string, file io.ReaderAt, size int64) bool {
+	return m.Judge(name, file, size) == archiver.SecretKit
+}
+
+// Judge says which secret a file holds.
 //
 // SPEC: A file with any node's saved keys is left out too, under any name.
-func (m *Matcher) Matches(name string, file io.ReaderAt, size int64) bool {
-	if size < fewestWordBytes || size > identity.SavedLimit {
-		return false
+func (m *Matcher) Judge(name string, file io.ReaderAt, size int64) archiver.Secret {
+	if size < smallestSecret || size > identity.SavedLimit {
+		return archiver.NoSecret
 	}
-	start := startOf(file, size)
+	start := readStart(file, min(size, startSize))
 	if identity.BeginsAsSaved(start) {
-		return true
+		return archiver.SecretKit
 	}
-	if size > fileLimit {
-		return false
+	if size > fileLimit || isBinary(start) {
+		return archiver.NoSecret
 	}
-	if !m.names[name] && !m.sizes[size] && !beginsLikeKit(start, size) {
-		return false
+	content := start
+	if size > startSize {
+		content = readStart(file, size)
 	}
-	content, err := io.ReadAll(io.NewSectionReader(file, 0, size))
-	if err != nil { // the backup meets that error too
-		return false
+	if hasWideMark(content) {
+		content = []byte(typed.Decode(content))
 	}
-	isNoted := m.names[name] || m.sums[sumOf(content)]
-	if !isNoted && !beginsLikeKit(start, size) {
-		return false
+	if secret := m.judgeWords(name, content); secret != archiver.NoSecret {
+		return secret
 	}
-	kit, err := local.ReadKit(bytes.NewReader(content))
-	if err != nil || !m.opens(kit) {
-		return false
+	if local.IsPairText(content) || accesskeys.IsFile(content) {
+		return archiver.SecretKeys
 	}
-	return isNoted || isAsWritten(string(content), kit)
+	return archiver.NoSecret
 }
 
-func (m *Matcher) opens(kit local.Kit) bool {
-	return kit.Vault == m.vault || kit.Entropy.OwnerKey().Public() == m.owner
-}
+// startSize is what one call reads. Most files end within it, or show there that they are no text.
+const startSize = 4 << 10
 
-const (
-	textStart = "holdfast recovery kit"
-	pageStart = "<!DOCTYPE html>"
-	pageTitle = "<title>holdfast "
-	pageEnd   = "</html>"
-)
-
-// startOf costs one small read, and spares nearly every file the parser.
-func startOf(file io.ReaderAt, size int64) []byte {
-	buffer := make([]byte, min(size, 512)) // to read past the end would take a second, watched call
-	n, _ := file.ReadAt(buffer, 0)         // the backup meets an error too
+// readStart returns up to size bytes. To ask for more than a file has would take a second, watched call.
+func readStart(file io.ReaderAt, size int64) []byte {
+	buffer := make([]byte, size)
+	n, _ := file.ReadAt(buffer, 0) // the backup meets an error too
 	return buffer[:n]
 }
 
-func beginsLikeKit(start []byte, size int64) bool {
-	switch {
-	case size <= mostWordBytes:
-		return bytes.Count(start, []byte(" ")) == 23
-	case bytes.HasPrefix(start, []byte(pageStart)):
-		return bytes.Contains(start, []byte(pageTitle))
-	}
-	return bytes.HasPrefix(start, []byte(textStart))
+func hasWideMark(start []byte) bool {
+	return bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff"))
 }
 
-// isAsWritten reports whether a text is one of the three files that holdfast makes of a kit.
-func isAsWritten(text string, kit local.Kit) bool {
-	trimmed := strings.TrimSpace(text)
-	isPage := strings.HasPrefix(text, pageStart) && strings.HasSuffix(trimmed, pageEnd)
-	return isPage || trimmed == kit.Entropy.Phrase() || isUnedited(text, kit)
+func isBinary(start []byte) bool { return bytes.IndexByte(start, 0) >= 0 && !hasWideMark(start) }
+
+// judgeWords tells a copy of the kit from a person's notes that quote its words, which have to be backed up. Under the
+// name of a noted file, any text that opens the vault is the kit.
+func (m *Matcher) judgeWords(name string, content []byte) archiver.Secret {
+	phrases := seal.PhrasesIn(content, mostPhrases)
+	if len(phrases) == 0 && !m.names[name] {
+		return archiver.NoSecret
+	}
+	kit, err := local.ReadKit(bytes.NewReader(content))
+	opens := err == nil && m.opens(kit)
+	if opens && m.names[name] {
+		return archiver.SecretKit
+	}
+	if !opens { // added lines may confuse the reader
+		own := slices.IndexFunc(phrases, m.isOwners)
+		if own < 0 {
+			return archiver.NoSecret
+		}
+		kit = local.Kit{Entropy: phrases[own]}
+	}
+	if isCopy(typed.Text(content), kit) {
+		return archiver.SecretKit
+	}
+	return archiver.SecretQuoted
 }
+
+func (m *Matcher) opens(kit local.Kit) bool { return kit.Vault == m.vault || m.isOwners(kit.Entropy) }
+
+func (m *Matcher) isOwners(e seal.Entropy) bool { return e.OwnerKey().Public() == m.owner }

@@ -21,12 +21,14 @@ func Renew(files []string, ch ledger.Charter, addresses []string) (renewed []str
 	})
 }
 
+// lastPart begins a kit's instructions.
+const lastPart = "\nOn any machine"
+
 // firstInstructions end the kits that have the shortest instructions.
 const firstInstructions = ", with this text in a file:\n\n  holdfast recover --phrase-file FILE\n  holdfast restore latest --target DIR\n"
 
 // isUnedited reports whether a text is as this release or an earlier one has written it.
 func isUnedited(text string, kit local.Kit) bool {
-	const lastPart = "\nOn any machine"
 	fields, _, _ := strings.Cut(kit.Text(), lastPart)
 	return text == kit.Text() || text == fields+lastPart+firstInstructions
 }

@@ -3,9 +3,11 @@
 package putback
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"holdfast/internal/system/atomicfile"
 )
@@ -33,7 +35,11 @@ func flushEntry(path string, e fs.DirEntry, err error) error {
 		return err
 	}
 	defer f.Close()
-	return atomicfile.UnlessUnable(f.Sync())
+	err = f.Sync()
+	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) { // some shares cannot be told to
+		return nil
+	}
+	return err
 }
 
 // flushNames makes the old paths of copies durable.

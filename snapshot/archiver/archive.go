@@ -48,6 +48,8 @@ type Options struct {
 	Keys Keys
 	// Excludes are further rules.
 	Excludes []func(path string, n *snapshot.Node) bool
+	// ExcludesReason names those rules for a person.
+	ExcludesReason string
 	// Listed are those of the given paths, absolute and clean, that come from a list. A link
 	// among them stays a link if its folder is listed too.
 	Listed []string
@@ -71,6 +73,12 @@ type Options struct {
 	Unchanged func(ctx context.Context, path string, n *snapshot.Node) (*snapshot.Node, bool)
 	// Compare, if set, is the tree against which Paths counts Changes. Unchanged may use it too.
 	Compare *Previous
+	// Predecessor, if set, lets Notes name what has dropped out or has been altered.
+	Predecessor Predecessor
+	// Traced, if set, is told the Trace of each path that is stored, by several goroutines. A later pass tells it again.
+	Traced func(path string, t Trace)
+	// LinkOutside, if set, is told of each link to a folder outside the given paths. Both are paths in the file system.
+	LinkOutside func(link, target string)
 	// CopyDatabase, if set, makes a consistent copy of the SQLite database that info describes, which is stored in its
 	// place and without its journals. Done closes and removes the copy. After an error the files are stored as they are.
 	CopyDatabase func(ctx context.Context, path string, info fs.FileInfo) (copied *os.File, done func(), err error)
@@ -245,6 +253,7 @@ type archiving struct {
 	live     liveMounts
 
 	keys      *keyRule
+	altered   *alteredFiles
 	databases *databaseWatch
 
 	files, dirs, others, bytes, added atomic.Int64 // for Stats
@@ -271,6 +280,7 @@ func newArchiving(sink snapshot.Sink, o Options) *archiving {
 		clock:   new(clock),
 
 		keys:      new(keyRule),
+		altered:   new(alteredFiles),
 		databases: newDatabaseWatch(),
 	}
 	if r.count == nil {

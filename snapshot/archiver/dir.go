@@ -58,7 +58,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n snapshot.Node, id f
 		}
 	}
 	if left {
-		r.leaveOutMount(path, foreign)
+		r.leaveOutMount(ctx, path, foreign)
 		r.walkChildren(ctx, v.src, d)
 	} else {
 		v.dev = id
@@ -79,7 +79,7 @@ func (r *archiving) failDir(ctx context.Context, v *visit, err error) {
 	if r.keepLost(ctx, v) {
 		return
 	}
-	if !r.leavesOutClosed(v, err) {
+	if !r.leavesOutClosed(ctx, v, err) {
 		r.lost(v, v.path(), snapshot.Dir, err)
 	}
 	r.miss(v.path(), v.src)
@@ -87,7 +87,7 @@ func (r *archiving) failDir(ctx context.Context, v *visit, err error) {
 }
 
 // leaveOutMount records another file system, or one of the kernel's own, whose mount point stays empty.
-func (r *archiving) leaveOutMount(path string, foreign bool) {
+func (r *archiving) leaveOutMount(ctx context.Context, path string, foreign bool) {
 	r.omit(path)
 	reason := reasonSystem
 	if foreign {
@@ -96,6 +96,7 @@ func (r *archiving) leaveOutMount(path string, foreign bool) {
 	} else {
 		r.notes.kernel.add(path)
 	}
+	r.noteDrop(ctx, path, "its content is on "+reason)
 	r.report.Tell(snapshot.Event{Path: path, Type: snapshot.Dir, Action: snapshot.Excluded, Reason: "its content is on " + reason})
 	r.options.Exclude.LeftOut(path)
 }
@@ -175,8 +176,10 @@ func (r *archiving) walkFolder(ctx context.Context, f *filesys.Folder, v visit, 
 		only, tagged = r.tagIn(f)
 	}
 	all := names
+	d.isTaken = !tagged
 	if tagged {
 		r.options.Exclude.LeftOut(d.path)
+		r.noteDrop(ctx, d.path, "it has the file "+only)
 	} else {
 		r.observeListing(f, d)
 		all = d.withLostNames(names)

@@ -39,6 +39,8 @@ type fileJob struct {
 	earlierNumber loggedNumber
 	hasJournals   bool // in this pass or the one before
 
+	before Trace // of its path in the predecessor
+
 	again   bool // another file had taken its place
 	layered bool // it is on an overlay
 	isAside bool // see pendingDir.setsAside
@@ -81,6 +83,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n snapshot.Node, id 
 		r.finish(ctx, j, snapshot.Unchanged)
 		return
 	}
+	j.before = r.traceBefore(ctx, j.path)
 	v.parent.handOver()
 	if j.node.Linked() && !r.links.claim(ctx, &j, id, r) {
 		return // another name of it is being read, or was
@@ -191,8 +194,8 @@ func (r *archiving) readOne(ctx context.Context, j fileJob) (next fileJob, again
 	case err == nil:
 		next, again = r.links.done(ctx, &j, r)
 		r.finish(ctx, j, snapshot.Done)
-	case err == errKit:
-		r.dropKit(ctx, j)
+	case err == errSecret:
+		r.dropSecret(ctx, j)
 		next, again = r.links.another(&j)
 	case errors.As(err, &source) && j.unused:
 		r.dropJournal(ctx, j)
@@ -260,8 +263,8 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 		return &sourceError{filesys.ErrReplaced}
 	}
 	r.describeOpened(j, before)
-	if r.isKit(j, f) {
-		return errKit
+	if r.withholds(j, f) {
+		return errSecret
 	}
 	if j.observeOpened() == duringPass && j.hasFallback() {
 		return &sourceError{errChanging}
@@ -298,6 +301,8 @@ func (r *archiving) storePlain(ctx context.Context, j *fileJob, f filesys.Source
 	case changing:
 		j.disturb()
 		r.noteChanged(j, nil) // and kept as it was read
+	default:
+		r.noteAltered(j, f)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -140,7 +141,7 @@ func (r *archiving) failIgnoreFile(folder string, err error) {
 
 // ignoresUnseen sets v.ignored, and leaves a name out if its type does not matter. No pattern applies to an ignore
 // file, to a given path, or to a folder on the way to one.
-func (r *archiving) ignoresUnseen(v *visit) bool {
+func (r *archiving) ignoresUnseen(ctx context.Context, v *visit) bool {
 	isExempt := v.excluded || v.src != nil || v.name == r.options.IgnoreFile
 	if isExempt {
 		return false
@@ -152,12 +153,12 @@ func (r *archiving) ignoresUnseen(v *visit) bool {
 	if !v.ignored.IgnoresAnyType() {
 		return false
 	}
-	r.ignore(v, "", v.ignored.AsFile)
+	r.ignore(ctx, v, "", v.ignored.AsFile)
 	return true
 }
 
 // ignoresAs leaves a name out for its type, as a pattern that ends with a slash does.
-func (r *archiving) ignoresAs(v *visit, t snapshot.Type) bool {
+func (r *archiving) ignoresAs(ctx context.Context, v *visit, t snapshot.Type) bool {
 	rule := v.ignored.As(t == snapshot.Dir)
 	if !rule.Ignores() {
 		return false
@@ -166,17 +167,16 @@ func (r *archiving) ignoresAs(v *visit, t snapshot.Type) bool {
 		all.byType[v.path()] = true
 		all.byTypeSize += len(v.path()) + snapshot.ItemCost
 	}
-	r.ignore(v, t, rule)
+	r.ignore(ctx, v, t, rule)
 	return true
 }
 
-func (r *archiving) ignore(v *visit, t snapshot.Type, rule ignorefile.Rule) {
+func (r *archiving) ignore(ctx context.Context, v *visit, t snapshot.Type, rule ignorefile.Rule) {
 	r.notes.ignored++
 	r.options.Exclude.LeftOut(v.path())
-	if r.report.IsHeard() {
-		reason := fmt.Sprintf("pattern %s in %s/%s", rule.Pattern, rule.Folder, r.options.IgnoreFile)
-		r.report.Tell(snapshot.Event{Path: v.path(), Type: t, Action: snapshot.Excluded, Reason: reason})
-	}
+	reason := fmt.Sprintf("pattern %s in %s/%s", rule.Pattern, rule.Folder, r.options.IgnoreFile)
+	r.noteDrop(ctx, v.path(), reason)
+	r.report.Tell(snapshot.Event{Path: v.path(), Type: t, Action: snapshot.Excluded, Reason: reason})
 }
 
 // mayIgnoreIn reports whether a folder has an ignore file.

@@ -28,27 +28,39 @@ type Keys struct {
 	Places []string
 	// Homes recognises more such places, wherever the walk meets them.
 	Homes Homes
-	// Kit, if set, recognises files that are never stored.
-	Kit KitMatcher
+	// Files, if set, recognises secrets by their content.
+	Files SecretJudge
 }
 
-// KitMatcher recognises the recovery kit of the vault that takes a backup. Several goroutines use it at once.
-type KitMatcher interface {
+// SecretJudge knows the secrets of the vault that takes a backup. Several goroutines use it at once.
+type SecretJudge interface {
 	// Suspects reports whether a file has to be looked at, even if it has not changed.
 	Suspects(name string, size int64) bool
-	// Matches reports whether a file is the kit.
-	Matches(name string, file io.ReaderAt, size int64) bool
+	Judge(name string, file io.ReaderAt, size int64) Secret
 }
+
+// Secret is what a file holds.
+type Secret int
+
+// The secrets, by what a backup does with their files.
+const (
+	NoSecret     Secret = iota
+	SecretKit           // never stored
+	SecretKeys          // stored only if it is named as a source
+	SecretQuoted        // a longer text with the recovery words; stored, and named in Notes
+)
 
 const reasonKeys = "it holds secret keys"
 
-// errKit ends the reading of a file that has turned out to be the kit.
-var errKit = errors.New("it is the vault's recovery kit")
+// errSecret ends the reading of a file that has turned out to be such a secret.
+var errSecret = errors.New(reasonKeys)
 
 // keyRule is shared by all passes.
 type keyRule struct {
 	Keys
 	byName map[string][]string // Places, as given and without links, by their last names
+
+	quoting leftMounts // the files with SecretQuoted
 
 	mu      sync.Mutex
 	leftOut map[string]bool // by paths in the snapshot
@@ -82,16 +94,17 @@ func (k *keyRule) paths() []string {
 }
 
 // leavesOutKeys applies the rule to a name that the walk has come to, and reports whether it is left out.
-func (r *archiving) leavesOutKeys(v *visit, n *snapshot.Node, info fs.FileInfo) bool {
+func (r *archiving) leavesOutKeys(ctx context.Context, v *visit, n *snapshot.Node, info fs.FileInfo) bool {
 	if v.excluded {
 		return false
 	}
 	at, isPlace := r.keyPlaceOf(v, info)
-	if !isPlace && !r.isSuspectedKit(v, n) {
+	if !isPlace && !r.isSuspectedSecret(v, n) {
 		return false
 	}
 	r.countKeys(cmp.Or(at, v.path()), cmp.Or(v.src, v.parent.source))
 	v.parent.filled = true
+	r.noteDrop(ctx, v.path(), reasonKeys)
 	r.report.Tell(snapshot.Event{Path: v.path(), Type: n.Type, Action: snapshot.Excluded, Reason: reasonKeys})
 	if n.Type == snapshot.Dir {
 		r.options.Exclude.LeftOut(v.path())
@@ -143,9 +156,9 @@ func (r *archiving) isKeyPlace(v *visit, info fs.FileInfo) bool {
 	return r.holdsKeysOfHome(v.in, v.name, info)
 }
 
-// isSuspectedKit opens a file whose name suggests the kit. If that fails, so does the reading, which reports it.
-func (r *archiving) isSuspectedKit(v *visit, n *snapshot.Node) bool {
-	if n.Type != snapshot.File || r.keys.Kit == nil || !r.keys.Kit.Suspects(v.name, n.Size) {
+// isSuspectedSecret opens a file whose name suggests a secret. If that fails, so does the reading, which reports it.
+func (r *archiving) isSuspectedSecret(v *visit, n *snapshot.Node) bool {
+	if n.Type != snapshot.File || r.keys.Files == nil || !r.keys.Files.Suspects(v.name, n.Size) {
 		return false
 	}
 	f, err := v.in.OpenSource(v.name)
@@ -153,18 +166,38 @@ func (r *archiving) isSuspectedKit(v *visit, n *snapshot.Node) bool {
 		return false
 	}
 	defer f.Close()
-	return r.keys.Kit.Matches(v.name, f, n.Size)
+	return r.keys.Files.Judge(v.name, f, n.Size).staysOut(v.src)
 }
 
-// isKit looks at a file that is about to be read.
-func (r *archiving) isKit(j *fileJob, f filesys.SourceFile) bool {
-	return r.keys.Kit != nil && r.keys.Kit.Matches(j.name, f, j.node.Size)
+// staysOut takes what was given at the file's path, which may be nil. A list such as find makes shows no wish to store keys.
+//
+// SPEC: Pair files and files of access keys are left out, unless they are named as a source.
+func (s Secret) staysOut(at *sources) bool {
+	if s != SecretKeys {
+		return s == SecretKit
+	}
+	return at == nil || !at.given || at.inFolder()
 }
 
-// dropKit ends the job of such a file.
-func (r *archiving) dropKit(ctx context.Context, j fileJob) {
+// withholds looks at a file that is about to be read.
+func (r *archiving) withholds(j *fileJob, f filesys.SourceFile) bool {
+	if r.keys.Files == nil {
+		return false
+	}
+	secret := r.keys.Files.Judge(j.name, f, j.node.Size)
+	if secret == SecretQuoted {
+		r.keys.quoting.addOnce(j.path)
+	}
+	return secret.staysOut(j.slot.given)
+}
+
+// dropSecret ends the job of such a file.
+func (r *archiving) dropSecret(ctx context.Context, j fileJob) {
 	j.journaled.settle(storedPlain)
 	r.countKeys(j.path, cmp.Or(j.slot.given, j.dir.source))
+	if j.before.Kind != 0 {
+		r.notes.drops.add(Drop{j.path, reasonKeys}, false)
+	}
 	r.report.TellOf(true, snapshot.Event{Path: j.path, Type: snapshot.File, Action: snapshot.Excluded, Reason: reasonKeys})
 	j.in.Release()
 	j.dir.drop(ctx, j.slot)

@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -44,7 +45,7 @@ func (r *archiving) leavesOut(v *visit, n *snapshot.Node, id filesys.Identity) b
 		excluded := f(path, &own)
 		*n = own
 		if excluded {
-			return true
+			return v.because(r.options.ExcludesReason)
 		}
 	}
 	if n.Type == snapshot.Dir && id.Dev() != v.parent.dev.Dev() && r.leavesOutServed(v) {
@@ -109,13 +110,13 @@ func (r *archiving) isOfKernel(v *visit, id filesys.Identity) bool {
 const lostAndFound = "lost+found"
 
 // leavesOutClosed leaves out the lost+found at the top of a file system, if err says that it is closed to this user.
-func (r *archiving) leavesOutClosed(v *visit, err error) bool {
+func (r *archiving) leavesOutClosed(ctx context.Context, v *visit, err error) bool {
 	if v.name != lostAndFound || v.src != nil || !errors.Is(err, fs.ErrPermission) || !isTopFolder(v.in) {
 		return false
 	}
 	r.notes.closed.add(v.path())
 	v.reason = reasonClosed
-	r.leaveOut(v, snapshot.Dir)
+	r.leaveOut(ctx, v, snapshot.Dir)
 	return true
 }
 
@@ -134,17 +135,21 @@ func isTopFolder(f *filesys.Folder) bool {
 }
 
 // leaveOut reports what a rule leaves out, and records it unless the recorded rules explain it.
-func (r *archiving) leaveOut(v *visit, t snapshot.Type) {
+func (r *archiving) leaveOut(ctx context.Context, v *visit, t snapshot.Type) {
 	if !v.excluded {
 		r.omit(v.path())
 	}
+	isDrop := !v.marked && r.had(ctx, v.path()) // a folder with a marker file stands for its content
 	switch {
-	case !r.report.IsHeard():
+	case !isDrop && !r.report.IsHeard():
 		return
 	case v.marked:
 		v.reason = "its folder has a marker file"
 	case v.excluded:
 		v.reason = "pattern " + r.options.Exclude.LastMatch(v.path())
+	}
+	if isDrop {
+		r.notes.drops.add(Drop{v.path(), v.reason}, v.excluded)
 	}
 	r.report.Tell(snapshot.Event{Path: v.path(), Type: t, Action: snapshot.Excluded, Reason: v.reason})
 }

@@ -41,6 +41,14 @@ type Notes struct {
 
 	// Keys are the paths that were left out for Options.Keys.
 	Keys []string
+	// Quoting are the first files that were read and stored, although they have the vault's recovery words.
+	Quoting [][]byte
+
+	// Excluded and Dropped are left out, although Options.Predecessor had them: by a pattern of Exclude, and for other reasons.
+	Excluded, Dropped Drops
+	// Altered are the first files whose bytes differ from that predecessor's, under the same size and date.
+	Altered     []Altered
+	AlteredMore int
 
 	// Narrowed are the first paths that are stored without the permissions of group and others, because another user's
 	// link has led root into a folder that not every user may enter.
@@ -85,6 +93,9 @@ func (a *Archiver) Notes() Notes {
 	n.Unshown, n.UnshownMore = run.notes.unshown.list()
 	n.Mixed, n.MixedMore = run.notes.mixed.list()
 	n.Databases, n.Keys = run.notes.databases, run.keys.paths()
+	n.Quoting, _ = run.keys.quoting.list()
+	n.Excluded, n.Dropped = run.notes.drops.byPattern, run.notes.drops.others
+	n.Altered, n.AlteredMore = run.altered.list()
 	n.Torn, n.TornMore = run.notes.torn.list()
 	n.Torn = slices.DeleteFunc(slices.Clone(n.Torn), func(path []byte) bool { return run.databases.isServer(string(path)) })
 	n.Closed, _ = run.notes.closed.list()
@@ -105,6 +116,7 @@ type notes struct {
 	notListedAgain         error
 	ignored                int64 // the walk's
 	databases              []TornDatabase
+	drops                  dropList
 
 	mu      sync.Mutex
 	changed []snapshot.Failure

@@ -157,6 +157,7 @@ func (r *archiving) nextPass(given []string) *archiving {
 	next.cancel, next.clock, next.progress, next.owners, next.maps = r.cancel, r.clock, r.progress, r.owners, r.maps
 	next.systems, next.targets.systems, next.tags, next.live = r.systems, r.systems, r.tags, r.live
 	next.ignores, next.keys, next.databases = r.ignores, r.keys, r.databases
+	next.altered = r.altered
 	next.private.Store(r.private.Load())
 	next.notes.narrowed.paths, _ = r.notes.narrowed.list()
 	next.added.Store(r.added.Load())

@@ -32,6 +32,7 @@ type pendingDir struct {
 	wanted  bool             // the walk's: it holds a name that is not excluded
 	filled  bool             // the walk's: it holds a file that is not empty and not left out, there or below
 	obscure bool             // the walk's: something in it could not be examined, there or below
+	isTaken bool             // the walk's: it was listed, and no marker file leaves its content out
 
 	ignoring   *ignorefile.Rules // the walk's: of the ignore files in it and above it
 	ignoreFile string            // the walk's: the name of its own, if that applies
@@ -267,6 +268,7 @@ func (d *pendingDir) write(ctx context.Context, s *slot) error {
 	if tell := d.run.options.Stored; tell != nil && n.Type == snapshot.File {
 		tell(d.path+"/"+string(n.Name), n)
 	}
+	d.tellTrace(s)
 	d.compare(ctx, s)
 	return nil
 }

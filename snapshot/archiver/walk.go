@@ -68,7 +68,7 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 	v.excluded = !v.named() && (v.marked || r.options.Exclude.MatchItself(v.path()))
 	v.parent.wanted = v.parent.wanted || !v.excluded
 	v.excluded = v.excluded && !v.isIgnoreFile()
-	if v.parent.ignoring != nil && r.ignoresUnseen(&v) {
+	if v.parent.ignoring != nil && r.ignoresUnseen(ctx, &v) {
 		return
 	}
 	if v.excluded && !v.marked {
@@ -78,7 +78,7 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 		r.skip(v.path(), "", errOrder)
 	}
 	if v.excluded && v.src == nil && !r.options.Exclude.AsksAbout(v.path()) { // a share whose server is away would hold us up
-		r.leaveOut(&v, "")
+		r.leaveOut(ctx, &v, "")
 		return
 	}
 	info, err := r.examine(&v)
@@ -86,9 +86,9 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 		switch {
 		case v.src == nil && r.leavesOutUnseen(&v, err):
 			r.options.Exclude.LeftOut(v.path())
-			r.leaveOut(&v, "")
+			r.leaveOut(ctx, &v, "")
 		case r.keepLost(ctx, &v):
-		case !filesys.IsGone(err) && r.ignoresAs(&v, snapshot.Dir): // a mount that refuses this user
+		case !filesys.IsGone(err) && r.ignoresAs(ctx, &v, snapshot.Dir): // a mount that refuses this user
 		case filesys.IsGone(err) && (v.src == nil || v.src.inFolder() && v.in.Self() != nil):
 			v.parent.disturb()
 			v.parent.ghosts = append(v.parent.ghosts, v.name)
@@ -126,10 +126,10 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 		r.skip(v.path(), "", fs.ErrInvalid)
 		return
 	}
-	if r.ignoresAs(&v, n.Type) {
+	if r.ignoresAs(ctx, &v, n.Type) {
 		return
 	}
-	if r.leavesOutKeys(&v, &n, info) {
+	if r.leavesOutKeys(ctx, &v, &n, info) {
 		if v.src != nil && !v.src.given { // something in it was named
 			r.walkAncestor(ctx, v.src, v.parent)
 		}
@@ -138,7 +138,7 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 	if v.named() {
 		v.dev, n.Mode = id, v.src.storedMode(n.Mode)
 	} else if r.leavesOut(&v, &n, id) {
-		r.leaveOut(&v, n.Type)
+		r.leaveOut(ctx, &v, n.Type)
 		if n.Type == snapshot.Dir {
 			r.options.Exclude.LeftOut(v.path())
 		}
@@ -191,7 +191,7 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n snapshot.Node, id
 		if filesys.IsVolume(target) && r.options.OneFileSystem {
 			r.notes.others.add(path)
 			v.reason = reasonForeign
-			r.leaveOut(&v, n.Type)
+			r.leaveOut(ctx, &v, n.Type)
 			return
 		}
 		if filesys.IsVolume(target) {
@@ -201,6 +201,8 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n snapshot.Node, id
 		}
 		n.Target = []byte(target)
 		r.observeLink(&v, &n)
+		r.noteNewLink(ctx, &v, target)
+		r.tellOutsideLink(&v)
 	}
 	n.Xattrs = r.xattrs(path, func() ([]snapshot.Xattr, error) { return v.in.XattrsOf(v.name) })
 	s := v.parent.reserve(ctx)

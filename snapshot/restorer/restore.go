@@ -19,7 +19,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"holdfast/internal/system/directio"
-	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/seal"
 	"holdfast/snapshot"
@@ -383,7 +382,7 @@ func (r *restoring) syncing() (wait func() error) {
 // onTarget prepares an error of writing into the target for the listing.
 func onTarget(err error) error {
 	err = filesys.Cause(err)
-	if diskfault.Of(err).LacksRoom() {
+	if isFull(err) {
 		return fmt.Errorf("%w: %w", snapshot.ErrFull, err)
 	}
 	return err

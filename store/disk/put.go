@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"holdfast/internal/system/diskfault"
 	"holdfast/store"
 	"holdfast/store/logs"
 	"holdfast/store/probe"
@@ -46,7 +45,7 @@ func (d *Disk) unwritable(err error) error {
 // explain finds the refusal behind an error of the operating system: no space, or
 // no volume any more.
 func (d *Disk) explain(err error) error {
-	if diskfault.Of(err).LacksRoom() {
+	if outOfSpace(err) {
 		return fmt.Errorf("%w: %w", store.ErrFull, err)
 	}
 	var path *fs.PathError

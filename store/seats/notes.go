@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/diskfault"
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
@@ -39,7 +39,6 @@ type Cause string
 const (
 	NoAccess  Cause = "denied"
 	NoRoom    Cause = "full"
-	NoInodes  Cause = "inodes"
 	UsersLink Cause = "link"
 )
 
@@ -54,17 +53,15 @@ func CauseOfFailure(home string, s Seat) Cause {
 // NoteFailure records why a seat does not start. Nil takes that back.
 func NoteFailure(home string, s Seat, failure error) error {
 	var cause Cause
-	switch fault := diskfault.Of(failure); {
+	switch {
 	case failure == nil:
 		return errors.Join(linkguard.RemoveAll(FailureFile(home, s)), linkguard.RemoveAll(causeFile(home, s)))
 	case errors.Is(failure, linkguard.ErrForeignLink):
 		cause = UsersLink
 	case linkguard.IsDenied(failure):
 		cause = NoAccess
-	case fault == diskfault.Full:
+	case diskspace.IsFull(failure):
 		cause = NoRoom
-	case fault == diskfault.NoInodes:
-		cause = NoInodes
 	}
 	return errors.Join(
 		atomicfile.WriteFile(causeFile(home, s), []byte(cause), 0o600),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
@@ -74,6 +75,8 @@ func (s session) backupOnce(ctx context.Context, b Backup) (Result, error) {
 		return r, c.checkpoints.interrupt(ctx, work, err)
 	}
 	c.census.save(r.ID())
+	c.drops.save()
+	c.drops.addRemoved(&r.Notes.Excluded)
 	r.SmallChunksUnused = c.splitting.end()
 	return r, nil
 }
@@ -97,6 +100,7 @@ type commit struct {
 	entries     *entryMaker    // a tree and receipts to an entry
 	checkpoints *checkpointer  // entries on the way
 	census      *census        // sudden losses; nil unless it is a backup of paths or of a stream
+	drops       *dropWatch     // what has dropped out; nil unless it is a backup of paths
 	end         func()         // of the context that the writer works in
 }
 
@@ -192,11 +196,14 @@ func (c *commit) startWriter(ctx context.Context, first *round, grown *growth) (
 func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.Unread, error) {
 	previous := comparison{comparisonSession: c.session, subject: c.subject, dedup: c.dedup, options: &c.reader.archiver.Options}
 	previous.trees = &watchedTrees{dedup: c.dedup}
+	previous.opened = map[ident.CID]*archiver.Previous{}
 	done, err := previous.begin(ctx)
 	if err != nil {
 		return snapshot.Snapshot{}, nil, err
 	}
 	defer done()
+	c.drops = c.session.watchDrops(ctx, c.subject, previous.options, previous.opened)
+	defer c.drops.close()
 	c.reader.tellExpected(ctx)
 	if c.census = beginCensus(ctx, c.session, c.subject, c.reader.paths, c.reader.archiver); c.census != nil {
 		c.reader.archiver.Options.Stored = c.census.add
@@ -212,6 +219,7 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 	if err = cmp.Or(err, previous.trees.err()); err == nil {
 		c.census.judge(&snap)
 		c.noteIgnoreFiles(snap)
+		c.drops.makeNews(c.reader.archiver.Notes())
 	}
 	return snap, unread, err
 }

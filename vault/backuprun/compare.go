@@ -18,6 +18,7 @@ type comparison struct {
 	dedup   *dedup
 	options *archiver.Options // the archiver's
 	trees   *watchedTrees
+	opened  map[ident.CID]*archiver.Previous // gets the trees that begin has the archiver follow
 }
 
 // comparisonSession is what the comparison uses of a Session.
@@ -69,6 +70,7 @@ func (c comparison) begin(ctx context.Context) (done func(), err error) {
 		l := c.dedup.newLookedUp(r, snap.Info, own, &c.subject.sums)
 		l.previous.ReadBeside(&beside)
 		known = append(known, l)
+		c.opened[snap.Link.CID] = l.previous
 	}
 	c.options.Unchanged = unchangedSince(known...)
 	c.countChanges(ctx, earlier, known)

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"bytes"
 	"fmt"
 
 	"holdfast/internal/armour"
@@ -34,4 +35,13 @@ func ParsePairText(text []byte) (Profile, error) {
 	}
 	p.Name = f.Name
 	return p, nil
+}
+
+// IsPairText reports whether a file is one that PairText has made.
+func IsPairText(content []byte) bool {
+	if !bytes.Contains(content, []byte(labelPair)) {
+		return false
+	}
+	_, err := ParsePairText(content)
+	return err == nil
 }

@@ -31,7 +31,7 @@ type files struct {
 
 func (f *files) add(path []byte) {
 	if f.Count++; f.Count <= mostNamed {
-		f.First = append(f.First, prose.Cut(visible.Name(string(path)), longestPath))
+		f.First = append(f.First, shortPath(string(path)))
 	}
 }
 

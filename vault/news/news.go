@@ -385,7 +385,7 @@ func (feed *Feed) Seen(news []News) error { return seenAt(feed.Home, feed.Profil
 
 func (feed *Feed) everything(ctx context.Context, cases []requests.Case) ([]News, error) {
 	c := feed.chronicle(cases).WithUndoEnds(ctx, feed.Council())
-	return withLocal(c.News(), feed.ofIgnoreFiles()), c.Doubt()
+	return withLocal(withLocal(c.News(), feed.ofIgnoreFiles()), feed.ofDrops()), c.Doubt()
 }
 
 func (feed *Feed) chronicle(cases []requests.Case) Chronicle {

@@ -137,10 +137,11 @@ func (f SeenFile) Unseen(all []News) (news []News, err error) {
 	return slices.DeleteFunc(slices.Clone(all), seen.has), err
 }
 
-// staysNews reports whether the first look must not pass over something. Only this machine can tell of its ignore files.
+// staysNews reports whether the first look must not pass over something. Only this machine can tell of its backups.
 func (s *seenNews) staysNews(n News) bool {
 	isRecent := s.afterJoining(n) || s.mayBeMissed(n)
-	return n.Open || isRecent || n.Kind == NewsIgnoreFile
+	isLocal := slices.Contains([]NewsKind{NewsIgnoreFile, NewsLeftOut, NewsRotten}, n.Kind)
+	return n.Open || isRecent || isLocal
 }
 
 // Add notes news as seen.

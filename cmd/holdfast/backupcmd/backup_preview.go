@@ -1,8 +1,6 @@
 package backupcmd
 
 import (
-	"cmp"
-
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
@@ -35,7 +33,7 @@ func listPreview(a *cli.App, b *backuprun.Backup) {
 		case e.Action == snapshot.Excluded && a.JSON:
 			a.Emit(excludedOf(e))
 		case e.Action == snapshot.Excluded:
-			a.Printf("skip  %s  (%s)\n", name, visible.Name(reasonOf(e)))
+			a.Printf("skip  %s  (%s)\n", name, visible.Name(e.Reason))
 		case e.Action == snapshot.Failed && !a.JSON: // JSON has its errors at the end
 			a.Printf("fail  %s  (%v)\n", name, e.Err)
 		}
@@ -43,8 +41,5 @@ func listPreview(a *cli.App, b *backuprun.Backup) {
 }
 
 func excludedOf(e snapshot.Event) excludedMessage {
-	return excludedMessage{e.Path, cli.PathOf(e.Path), reasonOf(e)}
+	return excludedMessage{e.Path, cli.PathOf(e.Path), e.Reason}
 }
-
-// reasonOf also names the command's only rule in ArchiveOptions.Excludes.
-func reasonOf(e snapshot.Event) string { return cmp.Or(e.Reason, "--exclude-larger-than") }

@@ -49,6 +49,16 @@ func tellNewKeys(a *cli.App, paths []string) {
 		first(names, len(names)))
 }
 
+func tellFindings(a *cli.App, all []backup.Finding) {
+	for _, f := range all {
+		if f.LeftOut {
+			a.WarnAs(messages.WarnLeftOut, "%s", f.Text)
+		} else {
+			a.Warn("%s", f.Text)
+		}
+	}
+}
+
 // tellLateStalls names the mounts that have stopped answering after all their files were read.
 func tellLateStalls(a *cli.App, r backuprun.Result) {
 	if r.Snapshot.Stats.Unread > 0 {

@@ -60,6 +60,7 @@ func store(ctx context.Context, a *cli.App, req backup.Request, metrics metricsF
 	a.SayLaw(r.Law)
 	heard.tellWarnings(a)
 	tellNewKeys(a, r.NewKeys)
+	tellFindings(a, r.Findings)
 	tellUndumped(a, s.Replica.Home, req.Job, r.Undumped)
 	nameSmallChunks(a, s.Replica.Home, r.Result)
 	return backupEnd(a, req, r)

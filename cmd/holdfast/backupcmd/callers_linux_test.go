@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -85,6 +86,8 @@ func TestEveryCallerFollowsEveryRule(t *testing.T) {
 		"keys stay out":                    keysStayOut,
 		"keys of other homes stay out":     keysOfOtherHomesStayOut,
 		"the kit stays out":                kitStaysOut,
+		"files of keys stay out":           keyFilesStayOut,
+		"drops are named":                  dropsAreNamed,
 		"settings travel":                  settingsTravel,
 		"SQLite is copied":                 sqliteIsCopied,
 		"a torn SQLite database fails":     tornSQLiteFails,
@@ -197,13 +200,24 @@ func kitStaysOut(s *shoptest.Shop, backUp caller) {
 	kit, dir := s.Read(s.Kit), s.Path("papers")
 	_, rest, _ := strings.Cut(kit, "phrase: ")
 	words, _, _ := strings.Cut(rest, "\n")
-	files := map[string]string{"copy": kit, "page": s.Read(s.Kit + ".html"), "words": words + "\n", "typed": "my own\n" + kit, "diary": kit + "Dear diary"}
+	notes := func(lines int) string { return strings.Repeat("The copy is at the bank.\n", lines) }
+	wide := "\xff\xfe" + strings.Join(strings.Split(kit, ""), "\x00") + "\x00"
+	copies := map[string]string{
+		"copy": kit, "page": s.Read(s.Kit + ".html"), "words": words + "\n", "noted": notes(3) + kit + notes(7), "named": "name: my shop\nphrase: unknown\n" + kit,
+		"windows": strings.ReplaceAll(kit, "\n", "\r\n"), "mac": strings.ReplaceAll(kit, "\n", "\r"), "wide": wide,
+	}
+	files := map[string]string{"typed": notes(11) + kit, "diary": notes(5000) + "The words are " + words + ", Anna says.\n"}
+	maps.Copy(files, copies)
 	for name, content := range files {
 		put(s, filepath.Join(dir, name), content)
 	}
 	typed := filepath.Join(dir, "typed")
-	backUp(s, order{paths: []string{dir, s.Kit}}, 0)
-	wantStored(s, map[string]bool{s.Kit: false, dir + "/copy": false, dir + "/page": false, dir + "/words": false, dir + "/diary": true, typed: true})
+	s.Has(backUp(s, order{paths: []string{dir, s.Kit}}, 0), dir+"/diary is backed up, and has this vault's recovery words", typed+" is backed up")
+	stored := map[string]bool{s.Kit: false, dir + "/diary": true, typed: true}
+	for name := range copies {
+		stored[dir+"/"+name] = false
+	}
+	wantStored(s, stored)
 
 	s.Run(0, "vault", "paper", "--phrase-file", typed, "--page", dir+"/printed")
 	backUp(s, order{paths: []string{dir, s.Kit}}, 0)
@@ -219,6 +233,24 @@ func kitStaysOut(s *shoptest.Shop, backUp caller) {
 	put(s, typed, strings.Repeat("no kit any more\n", 20))
 	backUp(s, order{paths: []string{dir, s.Kit}}, 0)
 	wantStored(s, map[string]bool{typed: true})
+}
+
+func keyFilesStayOut(s *shoptest.Shop, backUp caller) {
+	dir := s.Path("papers")
+	h, err := local.Home{}.OrDefault()
+	s.Must(err)
+	profile, err := h.Load("shop")
+	s.Must(err)
+	pair, err := profile.PairText()
+	s.Must(err)
+	const keys = "[[key]]\nname = 'app'\nid = 'app'\nsecret = 'a-secret-of-the-test'\n"
+	put(s, dir+"/standby", string(pair))
+	put(s, dir+"/clients", keys)
+	put(s, dir+"/manual", "Write this into the file:\n"+keys)
+	s.Has(backUp(s, order{paths: []string{dir}}, 0), dir+"/standby", dir+"/clients")
+	wantStored(s, map[string]bool{dir + "/standby": false, dir + "/clients": false, dir + "/manual": true})
+	backUp(s, order{paths: []string{dir, dir + "/clients"}}, 0)
+	wantStored(s, map[string]bool{dir + "/standby": false, dir + "/clients": true})
 }
 
 func settingsTravel(s *shoptest.Shop, backUp caller) {

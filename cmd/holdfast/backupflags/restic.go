@@ -56,6 +56,7 @@ func (f *ResticFlags) Apply(o *archiver.Options) error {
 	if err != nil {
 		return exit.Usagef("--exclude-larger-than: %w", err)
 	}
+	o.ExcludesReason = "--exclude-larger-than"
 	o.Excludes = append(o.Excludes, func(_ string, n *snapshot.Node) bool { return n.Type == snapshot.File && n.Size > int64(most) })
 	return nil
 }

@@ -46,6 +46,7 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 		}
 		e.good("configuration", "job %s is valid", j.Name)
 		e.unheld(j)
+		e.links(c.Context(), j, all)
 		switch s, _ := f.book.State(j.Name, e.a.Clock()); {
 		case j.Schedule.String() == s.Schedule.String():
 		case j.Schedule.IsZero():

@@ -61,7 +61,10 @@ func (s *installer) decide(ctx context.Context) error {
 	if err := cmp.Or(s.session.checkTimes(), s.checkAnswerable()); err != nil {
 		return err
 	}
-	s.plan.Servers = setup.FindServers(ctx, s.plan.Sources)
+	s.plan.Survey(ctx)
+	if err := s.offerLinks(ctx); err != nil {
+		return err
+	}
 	s.plan.HasSQL = s.plan.OffersSmallChunks() && s.plan.Sources.HasDatabase(ctx)
 	if s.session.JSON {
 		s.findOldMachines(ctx)

@@ -65,6 +65,7 @@ func (t *stepper) Take(ctx context.Context, step setup.JobStep) (err error) {
 		s.todo(todoNoJob, "No job backs up anything on this machine yet. To add one:", s.command("setup", "PATH"))
 	case setup.NameServers:
 		i.nameOtherServers()
+		i.nameLinks()
 	}
 	return err
 }

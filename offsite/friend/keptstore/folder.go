@@ -130,7 +130,8 @@ func (all folders) flush(root *os.Root) error {
 		if err == nil {
 			err = errors.Join(d.Sync(), d.Close())
 		}
-		if atomicfile.UnlessUnable(err) != nil && !isAbsent(err) {
+		cannot := errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported)
+		if err != nil && !cannot && !isAbsent(err) {
 			return err
 		}
 	}

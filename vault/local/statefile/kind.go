@@ -39,6 +39,7 @@ const (
 	TrusteePast
 	IgnoreFiles
 	Handover
+	Drops
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -85,6 +86,7 @@ func table() []row {
 		TrusteePast:      {"trustee-past", mib, "a read-only gateway forgets which holds it expects, and its alarms about them"},
 		IgnoreFiles:      {"ignore-files", 32 * mib, "every ignore file is news again"},
 		Handover:         {"handover", 64 * mib, "the first backup after a move or a recovery may not notice a sudden loss"},
+		Drops:            {"drops", mib, "news of what has dropped out of a job's backup, or has rotted, are not sent or shown"},
 	}
 }
 

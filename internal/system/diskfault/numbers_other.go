@@ -1,7 +1,0 @@
-//go:build unix && !linux
-
-package diskfault
-
-import "syscall"
-
-func ofThisSystem() []syscall.Errno { return nil }
