@@ -117,6 +117,9 @@ func (c condition) full() concern.Concern {
 	if c.OwnStore {
 		one.Subject = "the gateway refuses uploads, because the store has no space left for this vault"
 	}
+	if c.store.HasBrokenDisk() {
+		one.Subject = "the gateway refuses uploads, because " + c.store.Cause()
+	}
 	return one
 }
 
@@ -134,6 +137,8 @@ func (c condition) makeRoom() remedy.Plan {
 	remove := remedy.Remedy{Kind: deleteObjects, Destroys: true, Text: "or delete objects"}
 	canFreeSpace := c.Writable && c.Needs == 0 // the space of objects returns only through deletions and compaction
 	switch {
+	case c.store.HasBrokenDisk():
+		return c.store.Next()
 	case c.OwnStore && canFreeSpace:
 		return c.store.MakeRoomForBuckets()
 	case c.OwnStore:

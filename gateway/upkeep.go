@@ -106,6 +106,8 @@ func nextFor(store situation.Store, err error) string {
 		return lapse.Next + retried
 	case errors.Is(err, tablestore.ErrWaits):
 		return "end the other holdfast command that writes to this vault, or let it finish"
+	case isFull(err) && store.HasBrokenDisk():
+		return mendDisks + retried
 	case isFull(err) && store.Alone:
 		return store.MakeRoom().String() + retried
 	case isFull(err):

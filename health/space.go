@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/health/situation"
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/store/seats"
@@ -40,6 +41,7 @@ func (f Facts) ofDisks() (all []concern.Concern) {
 	for _, g := range f.Disks {
 		disk, room := "the disk with "+prose.Some(g.Paths), prose.FormatSize(g.Room())
 		switch {
+		case slices.ContainsFunc(g.Paths, f.Store.IsBroken): // its figures mean nothing, and deleting does not help
 		case g.IsFull():
 			all = append(all, warning(DiskLow, g.Paths[0], disk+" is full", "").With(f.Store.MakeRoom()...))
 		case g.FillsSoon(f.Now):
@@ -70,7 +72,7 @@ func (f Facts) FollowsFromVerdict(c concern.Concern) bool {
 
 // speaksOfRoom reports whether a job's error is that of a backup which found too little room. The record has only its text.
 func speaksOfRoom(text string) bool {
-	signs := []string{object.ErrFull.Error(), holders.ErrNoRoom.Error(), "the store is full", "less than a safe margin"}
+	signs := []string{object.ErrFull.Error(), holders.ErrNoRoom.Error(), "the store is full", situation.NoInodesLeft, "less than a safe margin"}
 	return slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(text, sign) })
 }
 

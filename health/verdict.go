@@ -44,7 +44,7 @@ func (f Facts) Headline() concern.Concern {
 // disksAtFault continues a verdict with the working disks that are full, or have not proved what they hold.
 func (f Facts) disksAtFault() string {
 	if full := f.Status.Next(f.Standing).Full; len(full) > 0 {
-		return "; the disk with " + prose.Some(full) + " is full"
+		return "; " + f.Store.WhyNoRoom(full)
 	}
 	paths := f.damagedFolders()
 	return prose.Mark(len(paths) > 0, "; data is missing or damaged in "+prose.Some(paths))

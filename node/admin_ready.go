@@ -3,13 +3,11 @@ package node
 import (
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"holdfast/node/clock"
-	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
 	"holdfast/store/probe"
 )
@@ -81,22 +79,13 @@ func (n *Node) readiness() []check {
 		network = check{"clock", false, fmt.Sprintf("differs by %v from that of %d peers", -skew.Round(time.Second), count)}
 	}
 	state, reason := n.state()
-	if fault := n.diskFault(); serves(state) && fault != nil {
+	if fault := n.volume.Fault(); serves(state) && fault != nil {
 		return []check{{checkVolume, false, noNewData + fault.Error()}, network}
 	}
 	if serves(state) {
 		return []check{{checkVolume, true, "ok"}, network, n.reachable()}
 	}
 	return []check{{checkVolume, false, strings.TrimSuffix(state+": "+reason, ": ")}, network, n.reachable()}
-}
-
-// diskFault returns why the main volume's disk takes no writes. A full disk has no fault.
-func (n *Node) diskFault() error {
-	f := n.probes.Fault(filepath.Join(n.dir, nodeconfig.VolumeName))
-	if f == nil || f.Kind == probe.Full {
-		return nil
-	}
-	return f
 }
 
 // checkParts are the rest.

@@ -248,7 +248,7 @@ func TestLostVotesOfManyVaultsAreOneAlert(t *testing.T) {
 	}
 }
 
-// Law: a disk that takes no writes is offered to nobody and refuses as if it were full, it is
+// Law: a disk that takes no writes is offered to nobody and refuses as if it were absent, it is
 // named with what to do, and what is on it is served; all of that ends with the fault.
 func TestDiskTakesNoWrites(t *testing.T) {
 	t.Parallel()
@@ -268,8 +268,11 @@ func TestDiskTakesNoWrites(t *testing.T) {
 	if v.State != volume.StateServing || v.Fault == "" || v.Free != 0 || len(alerts) == 0 || alerts[0].Category != "disk" || alerts[0].Severity != Critical || alerts[0].Hint == "" {
 		t.Errorf("%+v, %+v", v, alerts)
 	}
-	if err := nodetest.Put(t.Context(), s, nodetest.Nonce, nodetest.Segment(t, 100_000, 2), 0); !errors.Is(err, shardrpc.ErrFull) {
+	if err := nodetest.Put(t.Context(), s, nodetest.Nonce, nodetest.Segment(t, 100_000, 2), 0); !errors.Is(err, shardrpc.ErrPaused) || errors.Is(err, shardrpc.ErrFull) {
 		t.Error("put:", err)
+	}
+	if info, err := s.Info(t.Context()); err != nil || !info.Failing {
+		t.Errorf("info: %+v, %v", info, err)
 	}
 	b.WantShard(s, g)
 	must(t, os.Remove(tmp))

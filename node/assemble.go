@@ -69,6 +69,7 @@ func (n *Node) assemble() {
 		Operator: n.operatorOf, Source: n.host.Source, Peers: n.host.Known, Policy: n.policy, Takeover: n.takeover,
 		OnBehindIn: func(vault ident.CID) { n.puller.HurryVault(vault) }, OnDamaged: func(vault ident.CID) { n.puller.Damaged(vault) },
 		OnCharter: func(vault ident.CID) { n.auditing.Hurry(vault) }, OnNews: n.onNews, Now: n.now, Meters: n.meters, Log: n.log,
+		OnDiskError: n.noteLedgerError,
 	}
 	n.rereads = upkeep.NewRereader(upkeep.RereaderConfig{
 		Reads: upkeep.NewReadLog(upkeep.RepairRulesOf(n.config).After, n.now), Volume: n.volume, Node: n.keys.Cert.Node, Holder: n.reader, Log: n.log,

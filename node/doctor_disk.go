@@ -6,10 +6,10 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
@@ -67,7 +67,7 @@ func examineDisk(ctx context.Context, folder string, room int64, ifLost remedy.R
 		return []Finding{bad(checkDisk, remedy.Plan{{Text: "mount the disk"}, ifLost}.String(), "the volume is missing: %v", err)}
 	}
 	if inodes := volume.InodesOnDisk(folder); inodes < volume.ReservedInodes {
-		return []Finding{bad(checkDisk, volume.AdviceOn(syscall.ENOSPC), "the file system has %d inodes free: no more files can be created", inodes), examineFsync(ctx, folder)}
+		return []Finding{bad(checkDisk, volume.AdviceOn(diskfault.ErrNoInodes), "the file system has %d inodes free: no more files can be created", inodes), examineFsync(ctx, folder)}
 	}
 	return []Finding{judgeRoom(volume.FreeOnDisk(folder), room), examineFsync(ctx, folder)}
 }

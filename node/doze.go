@@ -71,7 +71,7 @@ func (n *Node) probeDisks(ctx context.Context) error {
 	defer n.unprobed.Store(false)
 	err := n.volume.ProbeDisks(ctx)
 	if n.onProbe != nil {
-		n.onProbe(n.diskFault())
+		n.onProbe(n.diskTrouble())
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func (n *Node) probeDisks(ctx context.Context) error {
 //
 // SPEC: The first command after a pause probes the disks before it uses them.
 func (n *Node) hasFreshProbe(ctx context.Context) bool {
-	if !n.unprobed.Load() && n.diskFault() == nil {
+	if !n.unprobed.Load() && n.diskTrouble() == nil {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeWait)

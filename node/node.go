@@ -53,7 +53,7 @@ type Options struct {
 	Accounts *diskshare.Accounts // of free space, which the seats of a store share; nil for any other node
 
 	OnNews  func()            // see ledgerserver.Server; may be nil
-	OnProbe func(fault error) // is told after each probe why the main disk takes no writes, or nil; may be nil
+	OnProbe func(fault error) // is told after each probe what is wrong with the main disk, or nil; may be nil
 
 	// LocalSockets lets programs of the node's user on this machine move shards without TLS and TCP.
 	LocalSockets bool
@@ -128,6 +128,8 @@ type Node struct {
 	unprobed atomic.Bool // the last probe was left out
 	onNews   func()
 	onProbe  func(fault error)
+
+	ledgerError atomic.Pointer[datedError] // the last error of the disk that the ledgers have met
 
 	accounts  *diskshare.Accounts
 	examining fan.LongLock

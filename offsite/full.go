@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/diskfault"
 	"holdfast/offsite/layout"
 	"holdfast/offsite/remote"
 )
@@ -17,7 +17,7 @@ import (
 
 // IsFull reports whether a run has failed for lack of room at the destination.
 func IsFull(err error) bool {
-	isFull := diskspace.IsFull(err) || errors.Is(err, remote.ErrFull)
+	isFull := diskfault.Of(err).LacksRoom() || errors.Is(err, remote.ErrFull)
 	return isFull && !errors.Is(err, ErrVault) && !errors.Is(err, errUnsaved)
 }
 

@@ -182,10 +182,25 @@ func (p *Poll) answer(seat Seat, row int, cut Position) Answer {
 		return Ends
 	case l == nil || l.failed.Load():
 		return Unheard
-	case p.size(seat.Node, cut.Log, row) > int64(cut.Offset) || p.size(seat.Node, cut.Log+1, row) > 0:
+	case p.goesOn(seat, row, cut):
 		return GoesOn
 	}
 	return Ends
+}
+
+// goesOn reports whether a seat lists bytes behind a cut.
+func (p *Poll) goesOn(seat Seat, row int, cut Position) bool {
+	return p.size(seat.Node, cut.Log, row) > int64(cut.Offset) || p.size(seat.Node, cut.Log+1, row) > 0
+}
+
+// MayHide reports whether an acknowledged record may lie behind a cut, if all seats that answer have kept their files.
+func (p *Poll) MayHide(cut Position) bool {
+	return slices.ContainsFunc(p.q.Seatings, func(s Seating) bool {
+		return s.Enough(func(row int) bool {
+			seat := s.Seats[row]
+			return p.answers[seat.Node] == nil || p.goesOn(seat, row, cut)
+		})
+	})
 }
 
 // Verdict judges a cut by every list of seats. Without a fence it holds only for the moment of the question.

@@ -52,6 +52,7 @@ type queue struct {
 	taken, limit int64 // the bytes that it has flushed, and up to how many it has room
 	askAt        int64 // when taken reaches this, the holder is asked for its room early
 	forFreeing   int64 // its room beyond limit, for writes that free space
+	diskFails    bool  // the holder has said so with its room
 }
 
 // piece is one row of one record, with its header.

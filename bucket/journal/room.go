@@ -65,13 +65,13 @@ func (w *Writer) room() Room {
 	return r
 }
 
-// lacks reports whether too few holders have room for a kind of write. If too few answer, room is not the problem.
-// The lock is held.
+// lacks reports whether too few holders have room for a kind of write. If too few answer or have working disks,
+// room is not the problem. The lock is held.
 //
 // SPEC: A write is refused unless enough holders would still have room for the reserve.
 func (w *Writer) lacks(r Room) bool {
 	b := w.bench
-	return r != RoomForVital && !b.Enough(w.haveRoom(b, r, w.left(r)+w.batch.need()/int64(b.K))) && b.answers()
+	return r != RoomForVital && !b.Enough(w.haveRoom(b, r, w.left(r)+w.batch.need()/int64(b.K))) && b.works()
 }
 
 // left returns the room that a kind of write leaves at each holder. The lock is held.
@@ -81,6 +81,11 @@ func (w *Writer) left(r Room) int64 {
 
 func (b *bench) answers() bool {
 	return b.Enough(func(row int) bool { return b.queues[row].answers() })
+}
+
+// works reports whether enough holders answer, and have disks that take writes.
+func (b *bench) works() bool {
+	return b.Enough(func(row int) bool { return b.queues[row].answers() && !b.queues[row].diskFails })
 }
 
 // Spare returns how many bytes of a kind of write, other than a vital one, the holders would take now.
@@ -107,7 +112,7 @@ func (w *Writer) Needs() int64 { return w.needs.Load() }
 
 // reviewNeeds counts twice what is missing, since a holder keeps as much as an open log free for closing it. The lock is held.
 func (w *Writer) reviewNeeds() {
-	if b := w.bench; b.answers() {
+	if b := w.bench; b.works() {
 		w.needs.Store(2 * max(w.left(RoomForCompaction)+w.extent().Largest/int64(b.K)-w.commonRoom(RoomForCompaction), 0))
 	}
 }
@@ -155,6 +160,7 @@ func (w *Writer) roomAt(b *bench, row int) int64 {
 // noteRoom takes in the room that a holder had when it had taken so many bytes. The lock is held.
 func (q *queue) noteRoom(taken int64, l logs.Listing) {
 	room := min(max(l.Room, 0), mostRoom)
+	q.diskFails = l.Failing
 	q.forFreeing = min(max(l.ForFreeing, 0), mostRoom)
 	q.limit, q.askAt = taken+room, taken+max(room/trustedShare, leastTrusted)
 	q.askIfRoomIsStale()

@@ -56,8 +56,12 @@ func (m crowded) Run() int {
 //	webhook FILE                 appends each message to a file; sets WEBHOOK
 func TestScripts(t *testing.T) {
 	race.Skip(t, "starts the program hundreds of times")
-	testscript.Run(t, testscript.Params{
-		Dir: "testdata/script",
+	testscript.Run(t, scriptsIn(t, "testdata/script"))
+}
+
+func scriptsIn(t *testing.T, dir string) testscript.Params {
+	return testscript.Params{
+		Dir: dir,
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("HOLDFAST_HOME", e.WorkDir+"/home")
 			e.Setenv("HOLDFAST_CACHE", e.WorkDir+"/cache")
@@ -86,7 +90,7 @@ func TestScripts(t *testing.T) {
 			return effort.All(), nil
 		},
 		RequireUniqueNames: true,
-	})
+	}
 }
 
 func runAtEnd(ts *testscript.TestScript, neg bool, args []string) {

@@ -2,6 +2,7 @@ package situation
 
 import (
 	"path/filepath"
+	"slices"
 
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -26,9 +27,16 @@ func (s Store) Next() remedy.Plan {
 	case len(s.Moved()) > 0:
 		return s.takeUpMoved()
 	case s.Readable():
-		return s.forFault(s.Faulty()[0])
+		return s.forFault(s.gravest())
 	}
-	return WithCopies(s.forFault(s.Faulty()[0]), s.Leads())
+	return WithCopies(s.forFault(s.gravest()), s.Leads())
+}
+
+// gravest returns the faulty folder that is to be seen to first. Deleting files comes last.
+func (s Store) gravest() Folder {
+	faulty := s.Faulty()
+	at := slices.IndexFunc(faulty, func(f Folder) bool { return !f.IsFull })
+	return faulty[max(at, 0)]
 }
 
 func (s Store) forFault(f Folder) remedy.Plan {
@@ -74,7 +82,7 @@ func plugIn(paths []string) remedy.Plan {
 // ifDead returns the remedy for faulty folders that are gone for good. Its text begins with the condition.
 func (s Store) ifDead(condition string) remedy.Remedy {
 	if s.Readable() {
-		return Replace(condition, s.Faulty()[0].Path, "NEW")
+		return Replace(condition, s.gravest().Path, "NEW")
 	}
 	if paths := s.Salvageable(); paths != nil {
 		return ReadOffline(condition+", read what is there", paths...)

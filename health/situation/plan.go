@@ -32,7 +32,7 @@ func (s Store) forOwnStore(step status.Step) remedy.Plan {
 	is := func(kinds ...status.StepKind) bool { return slices.Contains(kinds, step.Kind) }
 	const newest = "plug in the newest disks, and not older copies of them"
 	switch {
-	case len(step.Folders) > 0 && s.HasFault():
+	case len(step.Folders) > 0 && s.HasFault(), slices.ContainsFunc(step.Full, s.IsBroken):
 		return s.Next()
 	case s.Elsewhere && is(status.StepMakeRoom, status.StepMoreSpace):
 		return only(GoToStore, "make room on the store's machine; {command} there says how", remedy.Command{"status"})

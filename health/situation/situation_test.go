@@ -14,6 +14,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/placement/holdings"
@@ -64,6 +65,8 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		{fails(linkguard.ErrForeignLink), "another user's link", "chown -h root"},
 		{fails(syscall.EROFS), "read-only file system", "correct that"},
 		{fails(syscall.ENOSPC), "is full", "free space there"},
+		{fails(diskfault.ErrNoInodes), "has no inodes left", "free space there"},
+		{fails(errors.Join(syscall.ENOSPC, syscall.EIO)), "cannot be used", "store replace"},
 		{fails(errors.New("the file 'permission denied' is damaged")), "is damaged", "correct that"},
 	} {
 		home, l, ch := twoDisks(t)
@@ -94,6 +97,28 @@ func TestAFullDiskIsNeitherRestartedNorAwaited(t *testing.T) {
 	}
 	if other := s.Holding("seat-1"); !other.Next().Has(RestartStore) {
 		t.Errorf("a silent seat on the other disk: %s", other.Next())
+	}
+}
+
+func TestABrokenDiskIsNeitherCalledFullNorEmptied(t *testing.T) {
+	home, l, ch := twoDisks(t)
+	broken := []string{l.Folders[1].Path}
+	err := errors.Join(
+		seats.NoteFailure(home, l.Seats[0], syscall.ENOSPC), // on the other disk
+		seats.NoteFailure(home, l.Seats[1], syscall.EBADMSG),
+		seats.NoteFailure(home, l.Seats[3], syscall.ENOSPC), // on the same one
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := Of(home, ch)
+	if why := s.WhyNoRoom(broken); !strings.Contains(why, "cannot be used") || strings.Contains(why, "full") {
+		t.Errorf("the cause is %q", why)
+	}
+	for _, step := range []status.Step{{Kind: status.StepMakeRoom, Full: broken}, {Kind: status.StepMoreSpace}} {
+		if plan := s.Plan(step); !plan.Has(MendDisk) || strings.Contains(plan.String(), "delet") {
+			t.Errorf("for %s: %s", step.Kind, plan)
+		}
 	}
 }
 

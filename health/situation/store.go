@@ -45,6 +45,7 @@ type Folder struct {
 	homes, emptied []string // the Seats that have their own folders there, and those of them whose files are gone
 	hasUsersLink   bool     // the error behind Failing is a link that root does not follow
 	isExhausted    bool     // Free is below workingRoom
+	lacksInodes    bool     // too few are left for shards
 }
 
 // workingRoom is the free space below which a seat may fail to start, or to record a deletion.
@@ -132,6 +133,8 @@ func look(home string, l seats.Layout, f seats.Folder) Folder {
 	gauge := seats.Gauge{Disk: diskspace.Measure(f.Dir())}
 	found.Free, found.Reserved = gauge.Free, gauge.Reserved()
 	found.isExhausted = gauge.Free < workingRoom
+	inodes, _ := diskspace.Inodes(f.Dir())
+	found.lacksInodes = inodes <= seats.InodesReserve
 	if slices.Contains(seats.Unseen(home), f.ID) {
 		found.Fault = Hidden
 		return found
@@ -153,13 +156,19 @@ func look(home string, l seats.Layout, f seats.Folder) Folder {
 func (f *Folder) addFailure(why string, cause seats.Cause) {
 	switch {
 	case why == "":
+	case f.isBroken(): // another seat's lack of room must not hide that
 	case cause == seats.NoAccess:
 		f.Fault = Denied
 	default:
 		f.Fault, f.Why = Failing, why
-		f.IsFull, f.hasUsersLink = cause == seats.NoRoom, cause == seats.UsersLink
+		f.IsFull = cause == seats.NoRoom || cause == seats.NoInodes
+		f.lacksInodes = f.lacksInodes || cause == seats.NoInodes
+		f.hasUsersLink = cause == seats.UsersLink
 	}
 }
+
+// isBroken reports whether a folder gives errors that more room would not end.
+func (f Folder) isBroken() bool { return f.Fault == Failing && !f.IsFull }
 
 func reach(l seats.Layout, f seats.Folder) (_ Fault, why string) {
 	_, err := os.Lstat(f.Mark())
@@ -191,6 +200,15 @@ func (s Store) HasFault() bool { return len(s.Faulty()) > 0 }
 func (s Store) HasFaultBesidesRoom() bool {
 	return slices.ContainsFunc(s.Faulty(), func(f Folder) bool { return f.Fault != Failing || !f.IsFull })
 }
+
+// IsBroken reports whether the folder at a path gives errors that more room would not end.
+func (s Store) IsBroken(path string) bool {
+	return slices.ContainsFunc(s.Folders, func(f Folder) bool { return f.Path == path && f.isBroken() })
+}
+
+// HasBrokenDisk reports whether any folder does. Its seats announce no free space, so a caller asks this before it
+// speaks of room.
+func (s Store) HasBrokenDisk() bool { return slices.ContainsFunc(s.Folders, Folder.isBroken) }
 
 // IsExhausted reports whether a disk is too full even for the store's own records. Its folder may have no Fault.
 func (s Store) IsExhausted() bool { return len(s.exhausted()) > 0 }

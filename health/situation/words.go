@@ -51,6 +51,9 @@ func (s Store) Cause() string {
 }
 
 func (f Folder) failure() string {
+	if f.IsFull && f.lacksInodes {
+		return diskLacksInodes(f.Path)
+	}
 	if f.IsFull {
 		return diskIsFull(f.Path)
 	}
@@ -62,12 +65,38 @@ func (f Folder) failure() string {
 
 func diskIsFull(paths ...string) string { return "the disk with " + prose.Some(paths) + " is full" }
 
+func diskLacksInodes(paths ...string) string {
+	return "the disk with " + prose.Some(paths) + " " + NoInodesLeft
+}
+
+// NoInodesLeft is what is said of a disk on which no further file fits.
+const NoInodesLeft = "has no inodes left"
+
+// WhyNoRoom says why the folders at some paths take no more data.
+func (s Store) WhyNoRoom(paths []string) string {
+	s.Folders = slices.DeleteFunc(slices.Clone(s.Folders), func(f Folder) bool { return !slices.Contains(paths, f.Path) })
+	if s.HasBrokenDisk() {
+		return s.Cause()
+	}
+	if lacking := s.withoutInodes(); len(lacking) > 0 {
+		return diskLacksInodes(lacking...)
+	}
+	return diskIsFull(paths...)
+}
+
+func (s Store) withoutInodes() []string {
+	return pathsOf(slices.DeleteFunc(slices.Clone(s.Folders), func(f Folder) bool { return !f.lacksInodes }))
+}
+
 func (s Store) with(fault Fault) []Folder {
 	return slices.DeleteFunc(s.Faulty(), func(f Folder) bool { return f.Fault != fault })
 }
 
 // Full says that the store has no room, with the folder that has the least.
 func (s Store) Full() string {
+	if lacking := s.withoutInodes(); len(lacking) > 0 {
+		return diskLacksInodes(lacking...)
+	}
 	working := slices.DeleteFunc(slices.Clone(s.Folders), func(f Folder) bool { return f.Fault != "" })
 	if len(working) == 0 {
 		return "the store is full"

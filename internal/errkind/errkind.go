@@ -1,12 +1,13 @@
 // Package errkind lets an error carry its kind from where it is declared. The kind decides the command's exit code,
-// and the error that the library documents. The package knows no error of holdfast and no hint. It stands on the
-// standard library.
+// and the error that the library documents. The package knows no error of holdfast and no hint. It stands on
+// diskfault.
 package errkind
 
 import (
 	"errors"
 	"io/fs"
-	"syscall"
+
+	"holdfast/internal/system/diskfault"
 )
 
 // Kind is a class of failures. Mark makes it a target for errors.Is.
@@ -86,12 +87,9 @@ func (c carried) Error() string { return c.text }
 
 // Of returns the kind of an error, or None.
 func Of(err error) Kind {
-	ofSystem := map[Kind]error{Full: syscall.ENOSPC, Invalid: fs.ErrInvalid}
+	ofSystem := map[Kind]bool{Full: diskfault.Of(err).LacksRoom(), Invalid: errors.Is(err, fs.ErrInvalid)}
 	for _, kind := range All() {
-		if errors.Is(err, carried(kind)) {
-			return kind
-		}
-		if cause, ok := ofSystem[kind]; ok && errors.Is(err, cause) {
+		if errors.Is(err, carried(kind)) || ofSystem[kind] {
 			return kind
 		}
 	}

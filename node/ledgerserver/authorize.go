@@ -37,6 +37,8 @@ type Server struct {
 	OnBehindIn func(vault ident.CID) // if not nil, called in place of OnBehind
 	OnDamaged  func(vault ident.CID) // called when a release cannot be read; may be nil
 
+	OnDiskError func(ctx context.Context, err error) // called before a request is refused because the disk is broken; may be nil
+
 	OnCharter func(vault ident.CID) // called when another charter has come into force; may be nil
 	OnNews    func()                // called after that too, and when a request or an opinion was accepted; may be nil
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/diskfault"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
 	"holdfast/node/volume"
@@ -18,6 +19,9 @@ func (l *Server) use(ctx context.Context, vault ident.CID, f func(p *volume.Stor
 	err := l.Volume.Use(ctx, f)
 	if errors.Is(err, ledger.ErrBehind) && !errors.Is(err, member.ErrNoSeat) {
 		l.behind(vault)
+	}
+	if l.OnDiskError != nil && diskfault.Of(err).IsBroken() {
+		l.OnDiskError(ctx, err)
 	}
 	return refusal(err)
 }

@@ -56,6 +56,9 @@ type edit struct {
 	Store
 	l    seats.Layout
 	tell func(string)
+
+	reviewer func(context.Context, Gaps) error // see Replacement.Review
+	files    files                             // nil for those of the system
 }
 
 func (e *edit) save() error {
@@ -101,7 +104,7 @@ func (e *edit) admit(path string, leaving seats.Folder) (seats.Folder, error) {
 		}
 	}
 	if err := e.furnish(e.l, f); err != nil {
-		return f, err
+		return f, blame(f, err)
 	}
 	e.l.Folders = append(e.l.Folders, f)
 	return f, e.save()

@@ -26,6 +26,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
+func acceptGaps(context.Context, Gaps) error { return nil }
+
 // history is a store whose disks change, with every path that it has ever used.
 type history struct {
 	Store
@@ -40,7 +42,7 @@ type history struct {
 func (h *history) change() {
 	l, err := h.Layout()
 	must(h.t, err)
-	r := Replacement{Old: l.Folders[h.random.IntN(len(l.Folders))], Path: h.t.TempDir()}
+	r := Replacement{Old: l.Folders[h.random.IntN(len(l.Folders))], Path: h.t.TempDir(), Review: acceptGaps}
 	if other := l.FolderOf(l.Seats[h.random.IntN(seats.Count)]); other != r.Old {
 		r.To = map[int]seats.Folder{1 + h.random.IntN(seats.Count): other}
 	}
@@ -166,7 +168,7 @@ func TestARemadeSeatGetsTheShardsThatItsOldDiskCanRead(t *testing.T) {
 	must(t, os.Symlink("nowhere", filepath.Join(shardsOf(p.Layout, 0), "a file that cannot be copied")))
 	must(t, os.RemoveAll(shardsOf(p.Layout, 1)))
 
-	r := Replacement{Old: p.Folders[0], Path: t.TempDir(), Lost: p.In(p.Folders[0])}
+	r := Replacement{Old: p.Folders[0], Path: t.TempDir(), Lost: p.In(p.Folders[0]), Review: acceptGaps}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	if err := s.Replace(ctx, r, func(string) { interrupt() }); !errors.Is(err, context.Canceled) {
@@ -181,7 +183,7 @@ func TestARemadeSeatGetsTheShardsThatItsOldDiskCanRead(t *testing.T) {
 			t.Errorf("the shard is %q: %v", got, err)
 		}
 	}
-	if n := strings.Count(strings.Join(told, "\n"), "keep that disk until"); n != 2 || !exists(shardsOf(next, 1)) {
+	if n := strings.Count(strings.Join(told, "\n"), "cannot be read in 2 places"); n != 1 || !exists(shardsOf(next, 1)) {
 		t.Errorf("the seat without readable shards has a folder for them: %v; it was told:\n%q", exists(shardsOf(next, 1)), told)
 	}
 }

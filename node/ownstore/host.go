@@ -163,7 +163,7 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 	n, err := node.Open(ctx, l.NodeDir(seat), node.Options{
 		Now: s.Now, Log: log, Home: s.Home, Orders: s.ordersOf(l, seat), Accounts: r.accounts,
 		LocalSockets: true, OnNews: s.noteNews,
-		OnProbe: func(fault error) { s.noteFailure(seat, fault) }, // to a client, a failing disk looks like a full one
+		OnProbe: func(fault error) { s.noteFailure(seat, fault) }, // a refusal does not tell a client what is wrong
 	})
 	if err != nil {
 		cancel()

@@ -21,47 +21,69 @@ func (e *edit) move(ctx context.Context, seat seats.Seat, to seats.Folder) error
 	next := e.l
 	next.Seats[seat.Number-1].Folder = to.ID
 	next.Generation++
-	moved := next.Seats[seat.Number-1]
 	err := e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
-		if err := e.copyTree(ctx, e.l.NodeDir(seat), next.NodeDir(moved)); err != nil {
-			return err
-		}
-		dir, capacity := next.NodeDir(moved), capacityOf(to)
-		if err := errors.Join(nodeconfig.SetCapacity(dir, capacity), noteGiven(dir, nodeconfig.MainVolume, capacity)); err != nil {
-			return err
-		}
-		if err := e.certify(next, moved); err != nil {
+		if err := e.copySeat(ctx, seat, next); err != nil {
 			return err
 		}
 		if err := writeLayout(next, e.l.FolderOf(seat)); err != nil {
-			return err
+			return sourceError{err}
 		}
 		return e.commit(next)
 	})
+	if isOfBrokenSource(err) {
+		return UnmovableError{seat, fmt.Errorf("%s cannot be moved from %s: %w", e.nameOf(seat), e.l.FolderOf(seat).Path, err)}
+	}
 	if err != nil {
-		return fmt.Errorf("move %s: %w", seat.Name(), err)
+		return fmt.Errorf("move %s: %w", e.nameOf(seat), err)
 	}
 	e.l = next
 	return e.removeMoved()
 }
 
+// copySeat makes a stopped seat ready to start in its place in the next layout.
+func (e *edit) copySeat(ctx context.Context, seat seats.Seat, next seats.Layout) error {
+	moved := next.Seats[seat.Number-1]
+	to, dir := next.FolderOf(moved), next.NodeDir(moved)
+	c := e.newCopier()
+	if err := c.copyTree(ctx, e.l.NodeDir(seat), dir, to); err != nil {
+		return err
+	}
+	if err := e.reviewCopy(ctx, c, map[string]string{mainVolume(e.l, seat): mainVolume(next, moved)}); err != nil {
+		return err
+	}
+	capacity := capacityOf(to)
+	if err := errors.Join(nodeconfig.SetCapacity(dir, capacity), noteGiven(dir, nodeconfig.MainVolume, capacity)); err != nil {
+		return blame(to, err)
+	}
+	return blame(to, e.certify(next, moved))
+}
+
 // removeMoved deletes the copies that moves have left behind. Only such a copy has the vote key of a seat that is elsewhere.
-func (e *edit) removeMoved() (err error) {
+func (e *edit) removeMoved() (failed error) {
 	for _, seat := range Present(e.l) {
 		for _, f := range without(e.l, e.l.FolderOf(seat)) {
 			if CheckFolder(e.l, f) != nil {
 				continue
 			}
-			left := filepath.Join(f.Dir(), seat.Name())
-			if votesAlike(left, e.l.NodeDir(seat)) {
-				err = errors.Join(err, linkguard.Rename(left, left+".moved"))
-			}
-			if exists(left + ".moved") {
-				err = errors.Join(err, linkguard.RemoveAll(left+".moved"), atomicfile.SyncDir(f.Dir()))
+			if err := e.removeCopy(seat, f); !takesNoWrites(err) { // a broken disk keeps it, and no layout starts it there
+				failed = errors.Join(failed, err)
 			}
 		}
 	}
-	return err
+	return failed
+}
+
+func (e *edit) removeCopy(seat seats.Seat, f seats.Folder) error {
+	left := filepath.Join(f.Dir(), seat.Name())
+	if votesAlike(left, e.l.NodeDir(seat)) {
+		if err := linkguard.Rename(left, left+".moved"); err != nil {
+			return err
+		}
+	}
+	if !exists(left + ".moved") {
+		return nil
+	}
+	return errors.Join(linkguard.RemoveAll(left+".moved"), atomicfile.SyncDir(f.Dir()))
 }
 
 func votesAlike(dir, other string) bool {

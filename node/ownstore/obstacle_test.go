@@ -3,7 +3,6 @@
 package ownstore
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -67,41 +66,21 @@ func TestAnOlderCopyNeedsMoreThanItsName(t *testing.T) {
 	must(t, err)
 }
 
-// badSector is a file with one byte that cannot be read.
-type badSector struct {
-	data []byte
-	at   int64
-	err  error
-}
-
-func (b badSector) ReadAt(p []byte, off int64) (int, error) {
-	if off <= b.at && b.at < off+int64(len(p)) {
-		return copy(p, b.data[off:b.at]), b.err
-	}
-	return copy(p, b.data[off:]), nil
-}
-
-func TestOnlyShardsAreCopiedPastBadSectors(t *testing.T) {
-	data := bytes.Repeat([]byte{7}, 200_000)
-	file, err := os.Create(filepath.Join(t.TempDir(), "copy"))
-	must(t, err)
-	defer file.Close()
-	must(t, salvage(file, badSector{data, 70_000, syscall.EIO}, int64(len(data))))
-	got, err := os.ReadFile(file.Name())
-	must(t, err)
-	if err := salvage(file, badSector{data, 70_000, os.ErrClosed}, int64(len(data))); err == nil {
-		t.Error("another failure is passed over")
-	}
-	clear(data[70_000 : 128<<10])
-	if !bytes.Equal(got, data) {
-		t.Error("more than the bad block is lost")
-	}
-	for path, want := range map[string]bool{
-		"/a/seat-1/volume/shards/ab/cd": true, "/a/seat-1/volume/ledger/member.db": false, "/volume/shards/seat-1/volume/book.db": false,
-		"/volume/shards/holdfast-store/seat-1/node.toml": false,
+func TestOnlyDataIsCopiedPastBadSectors(t *testing.T) {
+	for path, want := range map[string]string{
+		"/a/seat-1/volume/shards/ab/cd": "shards", "/a/seat-1/volume/logs/ab/cd/1": "logs", "/a/seat-1/volume/ledger/member.db": "",
+		"/volume/shards/seat-1/volume/book.db": "", "/volume/shards/holdfast-store/seat-1/node.toml": "",
 	} {
-		if holdsShard(path) != want {
-			t.Errorf("%s: want %v", path, want)
+		if got := areaOf(path); got != want {
+			t.Errorf("%s is in the area %q, and not in %q", path, got, want)
+		}
+		if err := new(copier).passOver(path, syscall.EIO); (err == nil) != (want != "") {
+			t.Errorf("a bad sector in %s: %v", path, err)
+		}
+		for _, cause := range []error{os.ErrClosed, syscall.EACCES, syscall.EMFILE} {
+			if new(copier).passOver(path, cause) == nil {
+				t.Errorf("%s is passed over for %v", path, cause)
+			}
 		}
 	}
 }
@@ -110,7 +89,7 @@ func TestAnEarlierCopyStaysIfItsSourceHasGone(t *testing.T) {
 	earlier := t.TempDir()
 	shard := filepath.Join(earlier, "shard")
 	must(t, os.WriteFile(shard, []byte("the last one"), 0o600))
-	err := new(edit).copyTree(t.Context(), filepath.Join(t.TempDir(), "unplugged"), earlier)
+	err := new(edit).newCopier().copyTree(t.Context(), filepath.Join(t.TempDir(), "unplugged"), earlier, seats.Folder{})
 	if !errors.Is(err, os.ErrNotExist) || !exists(shard) {
 		t.Errorf("the earlier copy stays: %v; the error: %v", exists(shard), err)
 	}

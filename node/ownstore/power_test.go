@@ -59,12 +59,22 @@ func TestEachStepOfAReplacementIsFlushed(t *testing.T) {
 	e.l.Folders = append(e.l.Folders, f)
 	must(t, s.furnish(e.l, f))
 	wantFlushed(t, disk, "furnishing a folder")
-	must(t, e.copyTree(t.Context(), l.NodeDir(seat), filepath.Join(f.Dir(), seat.Name())))
+	must(t, e.newCopier().copyTree(t.Context(), l.NodeDir(seat), filepath.Join(f.Dir(), seat.Name()), f))
 	wantFlushed(t, disk, "copying a seat")
 	must(t, e.removeMoved())
 	wantFlushed(t, disk, "removing a seat's copy")
 	must(t, e.removeKeys(f))
 	wantFlushed(t, disk, "removing the keys")
+}
+
+func TestARemadeSeatSurvivesAPowerCut(t *testing.T) {
+	disk := powercut.New(t)
+	s, l := storeOn(t, disk)
+	must(t, os.WriteFile(filepath.Join(mainVolume(l, l.Seats[0]), trashName, "shard"), []byte("deleted"), 0o600))
+	disk.FlushAll()
+	r := Replacement{Old: l.Folders[0], Path: filepath.Join(disk.Dir, "second", "backup"), Lost: l.In(l.Folders[0])}
+	must(t, s.Replace(t.Context(), r, func(string) {}))
+	wantFlushed(t, disk, "making seats anew")
 }
 
 func TestGivingUpLosesNoKeyInAPowerCut(t *testing.T) {

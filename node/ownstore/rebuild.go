@@ -2,6 +2,7 @@ package ownstore
 
 import (
 	"fmt"
+	"path/filepath"
 
 	"holdfast/internal/prose"
 	"holdfast/internal/system/diskspace"
@@ -19,7 +20,9 @@ func CheckRoomToRebuild(l seats.Layout, r Replacement, perSeat int64) error {
 		for _, more := range volumeFolders(l, seat) {
 			own -= min(own, capacityOf(more))
 		}
-		needs[r.targetOf(seat, successor)] += own
+		to := r.targetOf(seat, successor)
+		copied := sizeOf(filepath.Join(to.Dir(), seat.Name())) // by an interrupted run
+		needs[to] += max(own-copied, 0)
 	}
 	for f, needed := range needs {
 		if len(staying.OnDisk(f.Disk)) > 0 {

@@ -9,7 +9,6 @@ import (
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
-	"holdfast/node/participants"
 	"holdfast/store/seats"
 )
 
@@ -20,6 +19,10 @@ type Replacement struct {
 	Lost []seats.Seat // those of Old that are remade, without their votes; the others are moved
 
 	To map[int]seats.Folder // by number, the seats that go to a folder which the store has, and not to Path
+
+	// Review returns nil if the replacement may go on with gaps in its copy. It is called while the copied seats are
+	// stopped, and before they leave Old. If it is nil, any gap is ErrGaps.
+	Review func(context.Context, Gaps) error
 }
 
 // targetOf returns where a seat goes, given the folder at Path.
@@ -31,78 +34,61 @@ func (r Replacement) targetOf(seat seats.Seat, successor seats.Folder) seats.Fol
 }
 
 // Replace takes a folder out of the store for good. It leaves what a lost seat has there untouched. A remade seat votes
-// once a charter has its new key. The same call finishes one that was interrupted.
+// once a charter has its new key. The same call finishes one that was interrupted. The error may be a NewDiskError or
+// an UnmovableError.
 func (s Store) Replace(ctx context.Context, r Replacement, tell func(string)) error {
 	return s.change(ctx, func(l seats.Layout) error {
-		if _, isCurrent := l.Folder(r.Old.ID); !isCurrent {
-			return nil
-		}
-		e := &edit{Store: s, l: l, tell: tell}
-		f, err := e.admit(r.Path, r.Old)
-		if err != nil {
-			return err
-		}
-		for _, seat := range l.In(r.Old) {
-			step := e.move
-			if slices.ContainsFunc(r.Lost, func(lost seats.Seat) bool { return lost.Number == seat.Number }) {
-				step = e.remake
-			}
-			to := r.targetOf(seat, f)
-			if _, isCurrent := e.l.Folder(to.ID); !isCurrent {
-				return fmt.Errorf("the folder in %s %w", to.Path, ErrSuperseded)
-			}
-			if err := CheckFolder(e.l, to); err != nil {
-				return err
-			}
-			if err := step(ctx, seat, to); err != nil {
-				return err
-			}
-		}
-		if r.Old.VolumeOf > 0 {
-			return e.replaceVolume(ctx, r.Old, f)
-		}
-		if len(r.Lost) == 0 {
-			if err := e.removeKeys(r.Old); err != nil {
-				return err
-			}
-		}
-		return e.drop(r.Old, f)
+		return (&edit{Store: s, l: l, tell: tell, reviewer: r.Review}).replace(ctx, r)
 	})
 }
 
-// remake gives a seat a new node in another folder. Its operator and node keys stay, so it is the same member.
-func (e *edit) remake(ctx context.Context, seat seats.Seat, to seats.Folder) error {
-	e.tell(fmt.Sprintf("making %s anew in %s", e.nameOf(seat), to.Path))
-	list, err := e.participants(e.l)
+func (e *edit) replace(ctx context.Context, r Replacement) error {
+	if _, isCurrent := e.l.Folder(r.Old.ID); !isCurrent {
+		return nil
+	}
+	f, err := e.admit(r.Path, r.Old)
 	if err != nil {
 		return err
 	}
-	old, oldDir := e.l.FolderOf(seat), e.l.NodeDir(seat)
-	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
-		seat.Folder = to.ID
-		e.l.Seats[seat.Number-1] = seat
-		e.l.Generation++
-		e.l.Losses = append(e.l.Losses, randomID(8))
-		dir := e.l.NodeDir(seat)
-		if exists(dir) { // from an interrupted move; it may have the last copy of some shards
-			if err := linkguard.Rename(dir, dir+".unused-"+randomID(4)); err != nil {
-				return err
-			}
-		}
-		_ = linkguard.Remove(e.stampFile(seat)) // there may be none
-		if err := e.makeNode(e.l, seat); err != nil {
+	if r.Old.VolumeOf > 0 {
+		return e.replaceVolume(ctx, r.Old, f)
+	}
+	if err := e.vacate(ctx, r, f); err != nil {
+		return err
+	}
+	if err := e.removeMoved(); err != nil { // an interrupted move may have left its original
+		return err
+	}
+	if len(r.Lost) == 0 {
+		if err := e.removeKeys(r.Old); err != nil {
 			return err
 		}
-		if err := errors.Join(participants.Install(dir, list), copyOrders(e.l, seat)); err != nil {
+	}
+	return e.drop(r.Old, f)
+}
+
+// vacate takes all seats out of a folder. The moves come first, since they give nothing up.
+func (e *edit) vacate(ctx context.Context, r Replacement, successor seats.Folder) error {
+	var lost []seats.Seat // in their new folders
+	for _, seat := range e.l.In(r.Old) {
+		to := r.targetOf(seat, successor)
+		if _, isCurrent := e.l.Folder(to.ID); !isCurrent {
+			return fmt.Errorf("the folder in %s %w", to.Path, ErrSuperseded)
+		}
+		if err := CheckFolder(e.l, to); err != nil {
 			return err
 		}
-		if dir != oldDir && CheckFolder(e.l, old) == nil {
-			if err := e.salvageShards(ctx, oldDir, dir); err != nil {
-				return errors.Join(err, linkguard.RemoveAll(dir)) // the next run begins anew
-			}
+		if slices.ContainsFunc(r.Lost, func(one seats.Seat) bool { return one.Number == seat.Number }) {
+			seat.Folder = to.ID
+			lost = append(lost, seat)
+		} else if err := e.move(ctx, seat, to); err != nil {
+			return err
 		}
-		return e.commit(e.l)
-	})
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	return e.remake(ctx, r.Old, lost)
 }
 
 // replaceVolume carries the shards over if they are there. Otherwise the seat reports them as lost, and they are rebuilt.
@@ -110,10 +96,8 @@ func (e *edit) replaceVolume(ctx context.Context, old, f seats.Folder) error {
 	seat := e.l.Seats[old.VolumeOf-1]
 	e.tell(fmt.Sprintf("giving %s the space of %s", e.nameOf(seat), f.Path))
 	return e.whileStopped(ctx, e.l, []seats.Seat{seat}, func() error {
-		if CheckFolder(e.l, old) == nil && exists(volumePath(old)) {
-			if err := e.copyTree(ctx, volumePath(old), volumePath(f)); err != nil {
-				return err
-			}
+		if err := e.carryVolume(ctx, seat, old, f); err != nil {
+			return err
 		}
 		if err := e.removeKeys(old); err != nil {
 			return err

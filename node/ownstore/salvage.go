@@ -1,82 +1,120 @@
 package ownstore
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/node/nodeconfig"
-	"holdfast/store/probe"
 	"holdfast/store/seats"
 )
 
-// This file holds how a failing disk is left behind.
-//
-// A bad sector in a shard does not stop a move.
+// This file holds how the data of a volume leaves a failing disk.
 
-const shardsName = "shards" // in a volume
+// The areas of a volume. Hashes protect what is in them, so a gap there is found, and misleads no reader.
+const (
+	shardsName     = "shards"
+	trashName      = "trash"
+	quarantineName = "quarantine"
+	tmpName        = "tmp"
+)
 
-// salvageShards copies the shards of a lost seat into its new node, which finds them when it starts. The other seats
-// may have damage that no check has seen yet.
-//
-// SPEC: A seat is made anew only after it has got every shard file that its old disk can still read.
-func (e *edit) salvageShards(ctx context.Context, oldDir, dir string) error {
-	from := filepath.Join(oldDir, nodeconfig.VolumeName, shardsName)
-	to := filepath.Join(dir, nodeconfig.VolumeName, shardsName)
-	if err := linkguard.Remove(to); err != nil {
-		return err
-	}
-	c := copier{passesOver: true}
-	if err := cmp.Or(c.bear(c.copyDir(ctx, from, to)), ctx.Err()); err != nil {
-		return fmt.Errorf("copy the data in %s: %w", oldDir, err)
-	}
-	if c.damaged > 0 {
-		e.tell("some files on the old disk cannot be read, so keep that disk until holdfast status says that all is rebuilt")
-	}
-	return errors.Join(linkguard.MkdirAll(to, 0o700), atomicfile.SyncDir(filepath.Dir(to)))
+// asideName is the folder that keeps the areas of an earlier copy while a seat is made in its place.
+const asideName = "aside"
+
+// keptAreas are those that a seat gets when it is made anew.
+func keptAreas() []string {
+	return []string{nodeconfig.LogsName, shardsName, trashName, quarantineName}
 }
 
-// takesNoWrites reports whether an error is that of a broken or read-only disk.
-func takesNoWrites(err error) bool {
-	kind := probe.KindOf(err)
-	return kind == probe.Failing || kind == probe.ReadOnly
-}
-
-// holdsShard reports whether a file is one that hashes protect, and that other seats can rebuild.
-func holdsShard(path string) bool {
+// areaOf returns the area that a path is or lies in; empty for any other path.
+func areaOf(path string) string {
 	names := strings.Split(filepath.ToSlash(path), "/")
 	for i, name := range slices.Backward(names[:len(names)-1]) {
 		if name == seats.Subfolder {
 			break
 		}
-		if name == nodeconfig.VolumeName {
-			return slices.Contains([]string{shardsName, "trash", "quarantine"}, names[i+1])
+		if name != nodeconfig.VolumeName {
+			continue
 		}
+		if area := names[i+1]; area == tmpName || slices.Contains(keptAreas(), area) {
+			return area
+		}
+		break
 	}
-	return false
+	return ""
 }
 
-// salvage copies size bytes, with zeros in the place of the blocks that the disk cannot read.
-func salvage(to io.WriterAt, from io.ReaderAt, size int64) error {
-	block := make([]byte, 64<<10) // each failing read may take seconds
-	for at := int64(0); at < size; at += int64(len(block)) {
-		part := block[:min(int64(len(block)), size-at)]
-		n, err := from.ReadAt(part, at)
-		if n < len(part) && !errors.Is(err, syscall.EIO) {
-			return err
+// salvage copies all that can be read of a volume's areas into a folder that exists. The other seats may have damage that
+// no check has seen yet.
+//
+// SPEC: A seat is made anew only after it has got all that its old disk can still read of its shards, logs and trash.
+func (c *copier) salvage(ctx context.Context, volume, to string) error {
+	c.isLastChance = true
+	for _, area := range keptAreas() {
+		from := filepath.Join(volume, area)
+		if _, err := os.Lstat(from); errors.Is(err, fs.ErrNotExist) && area != shardsName { // a volume need not have the others
+			continue
 		}
-		clear(part[n:])
-		if _, err := to.WriteAt(part, at); err != nil {
+		if err := c.copyDir(ctx, from, filepath.Join(to, area)); err != nil {
 			return err
 		}
 	}
-	return nil
+	return atomicfile.SyncDir(to)
+}
+
+// setAreasAside leaves nothing in a seat's new place but the folder asideName. It can be repeated after a crash, also
+// after one in putAreasBack.
+func setAreasAside(dir string) error {
+	aside := filepath.Join(dir, asideName)
+	if err := errors.Join(makeDir(dir), makeDir(aside)); err != nil {
+		return err
+	}
+	for _, area := range keptAreas() {
+		if exists(filepath.Join(aside, area)) { // the volume has at most an empty one
+			continue
+		}
+		if err := moveIfThere(filepath.Join(dir, nodeconfig.VolumeName, area), filepath.Join(aside, area)); err != nil {
+			return err
+		}
+	}
+	return keepOnly(dir, asideName)
+}
+
+// keepOnly removes all but some names from a folder.
+func keepOnly(dir string, names ...string) error {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		if !slices.Contains(names, entry.Name()) {
+			err = errors.Join(err, linkguard.RemoveAll(filepath.Join(dir, entry.Name())))
+		}
+	}
+	return err
+}
+
+// putAreasBack gives them to the empty volume of a new node, which finds their files when it starts.
+func putAreasBack(dir string) error {
+	aside := filepath.Join(dir, asideName)
+	for _, area := range keptAreas() {
+		from, to := filepath.Join(aside, area), filepath.Join(dir, nodeconfig.VolumeName, area)
+		if _, err := os.Lstat(from); errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err := linkguard.Remove(to); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		if err := moveIfThere(from, to); err != nil {
+			return err
+		}
+	}
+	if err := linkguard.Remove(aside); err != nil {
+		return err
+	}
+	return errors.Join(atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir)))
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"holdfast/internal/fan"
-	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/node"
 	"holdfast/store/probe"
@@ -28,7 +28,7 @@ func (s Store) noteFailure(seat seats.Seat, err error) {
 	if s.failureOf(seat) != err.Error() {
 		s.log().Error("a seat does not work", "seat", seat.Name(), "error", err)
 		unwritten := seats.NoteFailure(s.Home, seat, err) // without it, commands wait longer
-		if unwritten != nil && diskspace.IsFull(err) {
+		if unwritten != nil && diskfault.Of(err).LacksRoom() {
 			_ = linkguard.WriteFile(seats.FailureFile(s.Home, seat), nil, 0o600) // an empty file needs no block
 		}
 	}
@@ -56,7 +56,7 @@ func (s Store) Check(ctx context.Context, l seats.Layout, seat seats.Seat) error
 	case errors.Is(err, node.ErrNotReady):
 		return fmt.Errorf("%s: %w", who, err)
 	case isHeld(s.file(pauseLock(seat))):
-		return fmt.Errorf("%s is stopped while another command changes the store", who)
+		return fmt.Errorf("%s is stopped while the store is being changed", who)
 	case s.failureOf(seat) != "":
 		return fmt.Errorf("%s does not work: %s", who, s.failureOf(seat))
 	}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/node/identity"
@@ -99,9 +98,5 @@ func remove(dir, name string) error {
 
 // syncDir passes over a share that has no way to flush a folder.
 func syncDir(dir string) error {
-	err := atomicfile.SyncDir(dir)
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
-		return nil
-	}
-	return err
+	return atomicfile.SyncDirIfAble(dir)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/diskfault"
 	"holdfast/ledger"
 	"holdfast/node/identity"
 	"holdfast/node/members"
@@ -18,6 +19,8 @@ import (
 	"holdfast/node/volume"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+	"holdfast/store/logs"
 	"holdfast/store/probe"
 )
 
@@ -284,7 +287,23 @@ func (s *session) look(ctx context.Context, f func(p *volume.Stores) error) erro
 	if s.OnDiskError != nil && isNewDiskError(err) {
 		s.OnDiskError(ctx)
 	}
-	return err
+	return s.unlessFailing(err)
+}
+
+// unlessFailing turns a refusal for lack of room into that of an absent volume, if a fault of the disk is its cause.
+//
+// SPEC: A node whose disk takes no writes, and is not full, gives refusal 17 in place of 13.
+func (s *session) unlessFailing(refusal error) error {
+	if !errors.Is(refusal, store.ErrFull) && !errors.Is(refusal, logs.ErrFull) {
+		return refusal
+	}
+	if fault := s.Volume.Fault(); fault != nil {
+		return fmt.Errorf("%w: %w", store.ErrPaused, fault)
+	}
+	if diskfault.Of(refusal).IsBroken() { // a probe writes elsewhere, and may succeed
+		return fmt.Errorf("%w: its disk is failing", store.ErrPaused)
+	}
+	return refusal
 }
 
 func isNewDiskError(err error) bool {

@@ -188,6 +188,7 @@ func (s *session) ListLogs(ctx context.Context, q logs.Query) (l logs.Listing, e
 		q.Writer = q.Writer && q.From.Lane == s.peer
 		if l = p.Logs.List(s.vault, q); q.Writer {
 			l.Room, l.ForFreeing = s.roomForAppends(ctx, p)
+			l.Failing = s.Volume.Fault() != nil
 		}
 		return nil
 	})

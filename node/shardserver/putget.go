@@ -344,7 +344,7 @@ func (s *session) Info(ctx context.Context, devices ...ident.PublicKey) (info sh
 		info = shardrpc.Info{
 			Capacity: u.Capacity, Free: min(free, allowed), Kept: max(0, free-allowed), Quota: s.grant().Quota,
 			Used: p.Book.Used(s.vault, s.device()).Bytes, Network: s.Keys.Cert.Network, Clock: s.Now(),
-			Until: s.Policy.Until(s.vault), Eviction: s.Policy.Eviction(s.vault),
+			Until: s.Policy.Until(s.vault), Eviction: s.Policy.Eviction(s.vault), Failing: s.Volume.Fault() != nil,
 		}
 		if s.mayFree() {
 			info.Freeing = max(0, min(free, left.Freeing)-info.Free)

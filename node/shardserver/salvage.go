@@ -3,11 +3,10 @@ package shardserver
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"syscall"
 
+	"holdfast/internal/system/diskfault"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -46,7 +45,7 @@ func openDamaged(ctx context.Context, p *volume.Stores, key store.Key) (store.Sh
 func whole(w io.Writer, f func(w io.Writer) error) error {
 	var b bytes.Buffer
 	err := f(&b)
-	if errors.Is(err, syscall.EIO) {
+	if diskfault.Of(err) == diskfault.Failing {
 		err = fmt.Errorf("%w: %w", store.ErrCorrupt, err)
 	}
 	if err != nil {

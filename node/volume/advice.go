@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/store"
 	"holdfast/store/disk"
@@ -57,6 +58,9 @@ func CauseOf(why error) string {
 	case probe.ReadOnly:
 		return "its disk is read-only"
 	case probe.Full:
+		if diskfault.Of(why) == diskfault.NoInodes {
+			return "its disk has no inodes left"
+		}
 		return "its disk has no room left"
 	case probe.Denied:
 		return "the node's user may not write to its disk"

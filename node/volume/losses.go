@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"syscall"
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/diskfault"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
 	"holdfast/store"
@@ -37,7 +37,9 @@ func (v *Volume) RunLosses(ctx context.Context) error { return v.losses.loop.Run
 
 // report takes a shelf's event. It may be called while the shelf is at work.
 func (s *lossQueue) report(e disk.Event) {
-	if s.volume.OnDamaged != nil && (e.Kind == disk.Corrupt || e.Kind == disk.Unreadable && errors.Is(e.Err, syscall.EIO)) {
+	onBadSector := e.Kind == disk.Unreadable && diskfault.Of(e.Err) == diskfault.Failing
+	isDamaged := e.Kind == disk.Corrupt || onBadSector
+	if isDamaged && s.volume.OnDamaged != nil {
 		s.volume.OnDamaged(e.Key)
 	}
 	if e.Kind != disk.Corrupt && e.Kind != disk.Lost {

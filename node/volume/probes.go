@@ -201,3 +201,12 @@ func (v *Volume) ProbeDisks(ctx context.Context) error {
 	v.Probes.probeAll(ctx, dirs)
 	return nil
 }
+
+// Fault returns why the main volume's disk takes no writes. A full disk has no fault.
+func (v *Volume) Fault() error {
+	f := v.Probes.Fault(filepath.Join(v.Dir, nodeconfig.VolumeName))
+	if f == nil || f.Kind == probe.Full {
+		return nil
+	}
+	return f
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/memory"
 	"holdfast/ledger/member"
 	"holdfast/node/audit"
@@ -26,7 +27,7 @@ const (
 // SPEC: For unlisted vaults, 16,384 free inodes count as 64 MiB of free disk, or an eighth of all inodes if that is fewer
 func InodesForUnlisted(dir string) (free, needed int64) {
 	const block = 4 << 10
-	free, total := inodes(dir)
+	free, total := diskspace.Inodes(dir)
 	return free, max(1, min(ReservedBytes/block, total/8))
 }
 

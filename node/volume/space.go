@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/diskspace"
 	"holdfast/node/nodeconfig"
 	"holdfast/store"
@@ -18,7 +19,7 @@ import (
 // What is left on the disk for the ledgers and the book: shards do not get it.
 const (
 	ReservedBytes  = seats.LedgersReserve
-	ReservedInodes = 64
+	ReservedInodes = seats.InodesReserve
 )
 
 // roomForShards is what the file system of a volume has for shards, less than nothing if it has
@@ -59,7 +60,7 @@ func lowOnDisk(dir string) error {
 		return fmt.Errorf("its disk has %d MiB left, and the last %d are reserved for the ledgers: %w", free>>20, int64(ReservedBytes)>>20, syscall.ENOSPC)
 	}
 	if inodes := InodesOnDisk(dir); inodes <= ReservedInodes {
-		return fmt.Errorf("its disk has %d inodes left, and the last %d are reserved for the ledgers: %w", inodes, ReservedInodes, syscall.ENOSPC)
+		return fmt.Errorf("its disk has %d inodes left, and the last %d are reserved for the ledgers: %w", inodes, ReservedInodes, diskfault.ErrNoInodes)
 	}
 	return nil
 }
@@ -115,7 +116,7 @@ func (p *Stores) Space(ctx context.Context) (capacity, free int64) {
 // InodesOnDisk returns how many files the file system of path can still take; a very large
 // number if it has no such limit, or does not say.
 func InodesOnDisk(path string) int64 {
-	free, _ := inodes(path)
+	free, _ := diskspace.Inodes(path)
 	return free
 }
 

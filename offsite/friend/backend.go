@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"io"
 	"sync"
-	"syscall"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/system/diskfault"
 	"holdfast/offsite/friend/keptstore"
 	"holdfast/offsite/remote"
 	"holdfast/p2p/friendrpc"
@@ -119,7 +119,7 @@ func (s served) Get(_ context.Context, name, id string, offset int64) (io.ReadCl
 		return content, content.Whole, nil
 	case errors.Is(err, keptstore.ErrName):
 		return nil, 0, friendrpc.ErrNotFound
-	case errors.Is(err, syscall.EIO) && !errors.Is(err, keptstore.ErrAbsent):
+	case diskfault.Of(err) == diskfault.Failing && !errors.Is(err, keptstore.ErrAbsent):
 		return nil, 0, fmt.Errorf("%w: %w", friendrpc.ErrDamaged, err)
 	}
 	return nil, 0, refusalOf(err)

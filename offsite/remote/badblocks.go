@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"runtime"
-	"syscall"
+
+	"holdfast/internal/system/diskfault"
 )
 
 // blockSize is the least that is given up for one read error.
@@ -42,13 +42,11 @@ func (s rescuing) Get(ctx context.Context, v Version, offset, length int64) (io.
 
 // isBadBlock is false for a server or a share that does not answer.
 func isBadBlock(err error) bool {
-	const badMessage, windowsCRC = syscall.EBADMSG, syscall.Errno(23) // what file systems with checksums report
 	var failed *fs.PathError
 	if !errors.As(err, &failed) {
 		return errors.Is(err, ErrUnreadable)
 	}
-	isWindowsCRC := runtime.GOOS == "windows" && errors.Is(err, windowsCRC)
-	return isWindowsCRC || isAny(err, syscall.EIO, badMessage)
+	return diskfault.Of(err) == diskfault.Failing
 }
 
 // rescued reads a range in parts. After an error, the next part is one block, so that another error names that block.

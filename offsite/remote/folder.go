@@ -123,10 +123,7 @@ func (f *folder) flush(dir string) error {
 		return err
 	}
 	defer d.Close()
-	if err := d.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	return nil
+	return atomicfile.UnlessUnable(d.Sync())
 }
 
 func (f *folder) removeOldParts() {

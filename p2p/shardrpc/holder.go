@@ -84,6 +84,7 @@ type Info struct {
 	Used     int64   // bytes that this device's grant is charged with; 0 if that is not counted
 	Quota    int64   // bytes that it may use; 0 if there is no quota
 	Charged  []int64 // bytes that each device that was asked about is charged with
+	Failing  bool    // its main disk takes no writes, and is not full
 	Network  string
 	Clock    time.Time
 	Until    time.Time // when the node stops taking this vault's shards; zero for never, and from older nodes

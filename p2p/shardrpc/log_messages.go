@@ -98,6 +98,7 @@ type logsAnswer struct {
 	Silent  int64    `cbor:"silent"`
 	Room    int64    `cbor:"room,omitempty"`
 	Freeing int64    `cbor:"freeing,omitempty"`
+	Failing bool     `cbor:"failing,omitempty"`
 	Parts   []uint64 `cbor:"parts"`
 }
 

@@ -86,7 +86,7 @@ func (h remoteLogs) List(ctx context.Context, q logs.Query) (l logs.Listing, err
 		if a.More && len(files) == 0 {
 			return fmt.Errorf("%w: an empty page is not the last", rpc.ErrProtocol)
 		}
-		l = logs.Listing{Files: files, More: a.More, Fenced: a.Fenced, Silent: a.Silent, Room: a.Room, ForFreeing: a.Freeing}
+		l = logs.Listing{Files: files, More: a.More, Fenced: a.Fenced, Silent: a.Silent, Room: a.Room, ForFreeing: a.Freeing, Failing: a.Failing}
 		return nil
 	})
 	return l, err

@@ -122,7 +122,9 @@ func (v *visit) listLogs(ctx context.Context, x *rpc.Exchange, s LogSession, req
 	if err != nil {
 		return err
 	}
-	return x.Answer(logsAnswer{More: l.More, Fenced: l.Fenced, Silent: l.Silent, Room: l.Room, Freeing: l.ForFreeing, Parts: []uint64{uint64(len(p))}}, p)
+	return x.Answer(logsAnswer{
+		More: l.More, Fenced: l.Fenced, Silent: l.Silent, Room: l.Room, Freeing: l.ForFreeing, Failing: l.Failing, Parts: []uint64{uint64(len(p))},
+	}, p)
 }
 
 func readLog(ctx context.Context, x *rpc.Exchange, s LogSession, request []byte) error {

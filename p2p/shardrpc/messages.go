@@ -133,6 +133,7 @@ type infoAnswer struct {
 	Free     uint64  `cbor:"free"`
 	Kept     uint64  `cbor:"kept,omitempty"`
 	Freeing  uint64  `cbor:"freeing,omitempty"`
+	Failing  bool    `cbor:"failing,omitempty"`
 	Used     uint64  `cbor:"used,omitempty"`
 	Quota    uint64  `cbor:"quota,omitempty"`
 	Network  string  `cbor:"network"`
@@ -231,7 +232,7 @@ func (a infoAnswer) info(devices int) (Info, error) {
 		return Info{}, fmt.Errorf("%w: no info of a node", rpc.ErrProtocol)
 	}
 	info := Info{
-		Capacity: int64(a.Capacity), Free: int64(a.Free), Kept: int64(a.Kept), Freeing: int64(min(a.Freeing, a.Kept)),
+		Capacity: int64(a.Capacity), Free: int64(a.Free), Kept: int64(a.Kept), Freeing: int64(min(a.Freeing, a.Kept)), Failing: a.Failing,
 		Used: int64(a.Used), Quota: int64(a.Quota),
 		Charged: a.Charged, Network: a.Network, Clock: time.UnixMilli(a.Clock), Eviction: a.Eviction,
 	}

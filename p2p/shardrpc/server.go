@@ -260,7 +260,7 @@ func (v *visit) info(ctx context.Context, x *rpc.Exchange, request []byte) error
 	}
 	return x.Answer(infoAnswer{
 		Charged:  i.Charged,
-		Capacity: uint64(max(0, i.Capacity)), Free: uint64(max(0, i.Free)), Kept: uint64(max(0, i.Kept)), Freeing: uint64(max(0, i.Freeing)),
+		Capacity: uint64(max(0, i.Capacity)), Free: uint64(max(0, i.Free)), Kept: uint64(max(0, i.Kept)), Freeing: uint64(max(0, i.Freeing)), Failing: i.Failing,
 		Used: uint64(max(0, i.Used)), Quota: uint64(max(0, i.Quota)),
 		Network: i.Network, Clock: i.Clock.UnixMilli(), Until: max(0, i.Until.UnixMilli()), Eviction: i.Eviction,
 	})

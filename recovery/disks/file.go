@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"holdfast/internal/system/diskfault"
 	"holdfast/store/disk"
 )
 
@@ -49,7 +50,7 @@ func (s *Set) trouble(path string, err error) {
 	if errors.Is(err, fs.ErrPermission) {
 		s.denied.Store(true)
 	}
-	if errors.Is(err, syscall.EIO) {
+	if diskfault.Of(err) == diskfault.Failing {
 		s.noteFailing(path)
 	}
 	if e := (*fs.PathError)(nil); errors.As(err, &e) {

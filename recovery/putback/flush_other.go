@@ -3,11 +3,9 @@
 package putback
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"holdfast/internal/system/atomicfile"
 )
@@ -35,11 +33,7 @@ func flushEntry(path string, e fs.DirEntry, err error) error {
 		return err
 	}
 	defer f.Close()
-	err = f.Sync()
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) { // some shares cannot be told to
-		return nil
-	}
-	return err
+	return atomicfile.UnlessUnable(f.Sync())
 }
 
 // flushNames makes the old paths of copies durable.

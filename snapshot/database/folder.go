@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
 )
@@ -43,7 +43,7 @@ func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copie
 			return copied, func() { copied.Close(); linkguard.RemoveAll(dir); room.Unlock() }, nil
 		}
 		room.Unlock()
-		if !errors.Is(err, syscall.ENOSPC) {
+		if !diskfault.Of(err).LacksRoom() {
 			return nil, nil, err
 		}
 	}

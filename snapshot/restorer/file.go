@@ -9,7 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 
 	"holdfast/internal/system/atomicfile"
 	"holdfast/snapshot"
@@ -359,9 +358,5 @@ func (r *restoring) fill(ctx context.Context, f *os.File, n *snapshot.Node, with
 
 // syncFile brings a file to the disk. Some shares cannot be told to.
 func syncFile(f *os.File) error {
-	err := f.Sync()
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
-		return nil
-	}
-	return err
+	return atomicfile.UnlessUnable(f.Sync())
 }

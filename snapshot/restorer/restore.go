@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"holdfast/internal/system/directio"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/seal"
 	"holdfast/snapshot"
@@ -382,7 +383,7 @@ func (r *restoring) syncing() (wait func() error) {
 // onTarget prepares an error of writing into the target for the listing.
 func onTarget(err error) error {
 	err = filesys.Cause(err)
-	if isFull(err) {
+	if diskfault.Of(err).LacksRoom() {
 		return fmt.Errorf("%w: %w", snapshot.ErrFull, err)
 	}
 	return err

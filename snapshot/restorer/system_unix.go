@@ -3,17 +3,10 @@
 package restorer
 
 import (
-	"errors"
 	"os"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
-
-// isFull reports whether a disk, or somebody's share of it, is full.
-func isFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-}
 
 // lockAlone reports whether no other process has this file or folder; it is kept from them
 // until it is closed.

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"holdfast/internal/system/diskfault"
 	"holdfast/store"
 	"holdfast/store/logs"
 	"holdfast/store/probe"
@@ -45,7 +46,7 @@ func (d *Disk) unwritable(err error) error {
 // explain finds the refusal behind an error of the operating system: no space, or
 // no volume any more.
 func (d *Disk) explain(err error) error {
-	if outOfSpace(err) {
+	if diskfault.Of(err).LacksRoom() {
 		return fmt.Errorf("%w: %w", store.ErrFull, err)
 	}
 	var path *fs.PathError

@@ -69,6 +69,7 @@ type Listing struct {
 	Room   int64  // how many more bytes the lane could append now; only for a Writer
 
 	ForFreeing int64 // how many bytes beyond Room it could append to free space
+	Failing    bool  // a fault of the disk is why there is no Room; only for a Writer
 }
 
 // Closing makes a shard of a log. The shard's payload is the log's first Size bytes, then Suffix.

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"syscall"
 	"time"
+
+	"holdfast/internal/system/diskfault"
 )
 
 // Kind says what is wrong with a disk.
@@ -36,6 +38,9 @@ func (f *Fault) Error() string {
 	case ReadOnly:
 		return fmt.Sprintf("the disk has been read-only since %s (%v)", since, f.Err)
 	case Full:
+		if diskfault.Of(f.Err) == diskfault.NoInodes {
+			return fmt.Sprintf("the disk has had no inodes left since %s (%v)", since, f.Err)
+		}
 		return fmt.Sprintf("the disk has been full since %s (%v)", since, f.Err)
 	case Denied:
 		return fmt.Sprintf("this user may not write to the disk (%v)", f.Err)
@@ -50,12 +55,14 @@ func (f *Fault) Unwrap() error { return f.Err }
 // nothing about a disk, as for a folder that is not there.
 func KindOf(err error) Kind {
 	var number syscall.Errno
-	switch {
+	switch fault := diskfault.Of(err); {
 	case err == nil, errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrClosed), !errors.As(err, &number), passing(number):
 		return 0
-	case readOnly(number):
+	case fault == diskfault.Failing:
+		return Failing
+	case fault == diskfault.ReadOnly:
 		return ReadOnly
-	case full(number):
+	case fault.LacksRoom():
 		return Full
 	case errors.Is(err, fs.ErrPermission):
 		return Denied

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/system/atomicfile"
-	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
@@ -39,6 +39,7 @@ type Cause string
 const (
 	NoAccess  Cause = "denied"
 	NoRoom    Cause = "full"
+	NoInodes  Cause = "inodes"
 	UsersLink Cause = "link"
 )
 
@@ -53,15 +54,17 @@ func CauseOfFailure(home string, s Seat) Cause {
 // NoteFailure records why a seat does not start. Nil takes that back.
 func NoteFailure(home string, s Seat, failure error) error {
 	var cause Cause
-	switch {
+	switch fault := diskfault.Of(failure); {
 	case failure == nil:
 		return errors.Join(linkguard.RemoveAll(FailureFile(home, s)), linkguard.RemoveAll(causeFile(home, s)))
 	case errors.Is(failure, linkguard.ErrForeignLink):
 		cause = UsersLink
 	case linkguard.IsDenied(failure):
 		cause = NoAccess
-	case diskspace.IsFull(failure):
+	case fault == diskfault.Full:
 		cause = NoRoom
+	case fault == diskfault.NoInodes:
+		cause = NoInodes
 	}
 	return errors.Join(
 		atomicfile.WriteFile(causeFile(home, s), []byte(cause), 0o600),

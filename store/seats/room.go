@@ -5,6 +5,9 @@ import "holdfast/internal/system/diskspace"
 // LedgersReserve is what shards leave of every file system, so that deletions can still be agreed on and noted.
 const LedgersReserve = 64 << 20
 
+// InodesReserve is the same in files.
+const InodesReserve = 64
+
 // Headroom returns what backups leave of a file system besides: the room in which buckets are emptied and rewound,
 // and data is compacted and repaired.
 //

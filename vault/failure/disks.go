@@ -77,7 +77,7 @@ func faultOfDisk(peer *rpc.PeerError) string {
 	case errors.Is(peer, shardrpc.ErrFull):
 		return "a disk is full"
 	case errors.Is(peer, shardrpc.ErrPaused):
-		return "a disk is missing"
+		return "a disk is missing or failing"
 	case denial.Silence(peer):
 		return "a disk does not answer"
 	}

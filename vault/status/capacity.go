@@ -40,15 +40,22 @@ func (c Capacity) Low() bool {
 // spaceReports is what the nodes have said of their space.
 type spaceReports map[ident.PublicKey]shardrpc.Info
 
-// isOutOfOrder reports whether a node offers no space for another reason than being full: it cannot report on its
-// disk, or the vault's allowance has ended.
+// isOutOfOrder reports whether a node offers no space for another reason than being full: its disk fails or
+// cannot be reported on, or the vault's allowance has ended.
 func (r spaceReports) isOutOfOrder(n p2p.Node) bool {
 	if n.Space > 0 {
 		return false
 	}
 	info, reported := r[nodeOf(n)]
 	hasEnded := !info.Until.IsZero() && !info.Clock.Before(info.Until)
-	return !reported || hasEnded
+	return !reported || hasEnded || info.Failing
+}
+
+// hasFault reports whether a node offers no space because its disk fails, or cannot be reported on.
+func (r spaceReports) hasFault(n p2p.Node) bool {
+	info, reported := r[nodeOf(n)]
+	isUnexplained := !reported && n.Space <= 0
+	return info.Failing || isUnexplained
 }
 
 // leftOf returns what this device can add at a node.

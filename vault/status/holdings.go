@@ -81,7 +81,21 @@ func (st Status) serves(node ident.PublicKey) bool {
 		return false
 	}
 	n := st.up[at]
+	if st.spaces.hasFault(n) {
+		return false
+	}
 	return n.StateAt(st.Asked) == p2p.Serving && !n.TooOldFor(st.charter.V) && ledger.CheckHolder(st.charter, n.Certificate, st.Asked) == nil
+}
+
+// failing names the operators whose nodes say that their disks fail.
+func (st Status) failing() (names []string) {
+	for _, n := range st.up {
+		if st.spaces[nodeOf(n)].Failing {
+			names = append(names, st.nameOfNode(n))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // full returns the operators that serve, and have no room.

@@ -151,6 +151,8 @@ func (st Status) NextForBackups(standing poll.Standing) Step {
 		return Step{Kind: StepChangeCode, Code: st.Room.Codes[0]}
 	case len(st.Room.Expired) > 0 && !st.Room.Enough():
 		return Step{Kind: StepCertify, Names: st.Room.Expired}
+	case st.Voters.Accept() && len(st.failing()) > 0: // no room is missing
+		return st.BringBack(st.failing())
 	case st.Voters.Accept() && len(standing.Silent) == 0:
 		return Step{Kind: StepMoreSpace, Irreplaceable: st.irreplaceable}
 	case st.awaitsFinish():
@@ -212,6 +214,8 @@ func (st Status) nextForLogs(standing poll.Standing) Step {
 	switch running := st.Buckets != nil && st.Buckets.Running; {
 	case running && len(standing.Silent) > 0:
 		return st.BringBack(standing.Silent)
+	case running && len(st.failing()) > 0:
+		return st.BringBack(st.failing())
 	case running && len(st.full()) > 0:
 		return st.makeRoom(st.full())
 	case running: // it commits them by itself

@@ -9,11 +9,11 @@ import (
 	"io/fs"
 	"os"
 	"strings"
-	"syscall"
 
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/visible"
 	"holdfast/vault/failure"
 	"holdfast/vault/replica/denial"
@@ -29,7 +29,7 @@ func (a *App) Printf(format string, args ...any) {
 
 // wrote remembers that a full disk has cut the results. Without standard output nobody wants them.
 func (a *App) wrote(err error) {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+	if diskfault.Of(err).LacksRoom() {
 		a.cut.Store(true)
 	}
 }

@@ -107,7 +107,8 @@ func isShortage(err error) bool {
 }
 
 // inFolders rewords a failure for lack of nodes or of room, if the vault has only this machine's store. Silent says that
-// some seat has not answered. The exit code stays, unless only a full disk keeps the seats from answering.
+// some seat has not answered. The exit code stays, unless only a full disk keeps the seats from answering, or a broken
+// one has passed for full.
 //
 // A lone owner's errors name the folder that is at fault, and the step that helps in its state.
 func inFolders(store situation.Store, silent bool, err error) error {
@@ -121,7 +122,10 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	cannotWork := store.IsExhausted() && e.Exit == exit.Network
 	var cause string
 	var next remedy.Plan
+	blamesRoom := isFull || errors.Is(err, table.ErrFull)
 	switch {
+	case blamesRoom && store.HasBrokenDisk() && e.Exit != exit.Below:
+		return exit.WithRemedy(FolderError{store.Cause(), err}, exit.Network, store.Next()...)
 	case errors.Is(err, table.ErrFull): // a quota may be the cause, so its text stays
 		return exit.WithRemedy(err, e.Exit, store.MakeRoom()...)
 	case !isOfVault:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/internal/system/diskfault"
 	"holdfast/ledger/member"
 	"holdfast/node/identity"
 	"holdfast/p2p"
@@ -55,7 +56,6 @@ func nodeCauses() []nodeCause {
 		{syscall.EADDRNOTAVAIL, Config, "correct listen or admin in node.toml: this machine does not have that address"},
 		{syscall.EMFILE, Failed, "raise the limit of open files: ulimit -n, or LimitNOFILE= of the service"},
 		{syscall.EROFS, Failed, "mount the disk of the node's folder for writing; the system's log (dmesg) says why it is read-only"},
-		{syscall.EIO, Failed, "look at the system's log (dmesg) and at the disk's health (smartctl)"},
 		{store.ErrFull, Full, "offer more with --capacity, or free space on the disk of the node's folder"},
 		{syscall.ENOSPC, Full, "free space on the disk of the node's folder: bytes (df) or inodes (df -i), whichever is used up"},
 		{fs.ErrPermission, Failed, "run the command as the user that the node runs as, or as root; the files in the node's folder belong to that user (ls -l)"},
@@ -72,6 +72,9 @@ func nodeCauses() []nodeCause {
 func explainNode(err error) (explained, bool) {
 	if !errors.As(err, new(ofNode)) {
 		return explained{}, false
+	}
+	if diskfault.Of(err) == diskfault.Failing {
+		return explained{Failed, err.Error(), "look at the system's log (dmesg) and at the disk's health (smartctl)", nil}, true
 	}
 	for _, c := range nodeCauses() {
 		if errors.Is(err, c.Err) {

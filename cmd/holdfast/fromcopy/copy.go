@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"syscall"
 	"time"
 
 	"holdfast/cmd/holdfast/cli"
@@ -12,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
 	"holdfast/offsite"
@@ -191,7 +191,7 @@ func (c *Copy) explain(err error) error {
 			"check the address against the kit; after a move, try both kits, since the new vault may not have reached this copy")
 	case errors.Is(err, local.ErrBusy):
 		return exit.WithHint(errors.New("another command is downloading into the same folder"), exit.Busy, "wait until it has finished")
-	case errors.Is(err, syscall.ENOSPC):
+	case diskfault.Of(err).LacksRoom():
 		return exit.WithHint(err, exit.Full, "free disk space, and the same command continues; or "+hintCopyTo)
 	}
 	return err

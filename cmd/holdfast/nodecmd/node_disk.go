@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"syscall"
 	"time"
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/system/diskfault"
 	"holdfast/node"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/nodehost"
@@ -46,7 +46,7 @@ func awaitFirstMount(ctx context.Context, dir string, log *slog.Logger) error {
 		return nil
 	}
 	if !hasService(ctx, dir) {
-		if _, err := nodeconfig.ReadConfig(dir); errors.Is(err, syscall.EIO) { // a dead mount, not a wrong configuration
+		if _, err := nodeconfig.ReadConfig(dir); diskfault.Of(err) == diskfault.Failing { // a dead mount, not a wrong configuration
 			return diskGone(dir)
 		}
 		return nil

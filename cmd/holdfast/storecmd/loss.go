@@ -21,8 +21,19 @@ import (
 	"holdfast/vault/status"
 )
 
-// reviewLoss makes sure that the vault can do without some seats, before they are given up.
-func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words *ownerFlags) error {
+// reviewLoss makes sure that the store can do without some seats, before they are given up. It knows the gaps of an absent
+// disk already, so it reviews them before anything changes, and spares the replacement that.
+func (m *machine) reviewLoss(ctx context.Context, r *ownstore.Replacement, words *ownerFlags) error {
+	isPluggedIn := ownstore.CheckFolder(m.layout, r.Old) == nil
+	if err := m.reviewVault(ctx, *r, words, isPluggedIn); err != nil || isPluggedIn {
+		return err
+	}
+	r.Review = func(context.Context, ownstore.Gaps) error { return nil }
+	return m.reviewGaps(ctx, r.Old, ownstore.Gaps{Logs: true}, words.acceptsLoss)
+}
+
+// reviewVault is the part of reviewLoss for the vault that the command names.
+func (m *machine) reviewVault(ctx context.Context, r ownstore.Replacement, words *ownerFlags, isPluggedIn bool) error {
 	v, err := m.openVault(ctx)
 	if err != nil {
 		return err
@@ -31,7 +42,7 @@ func (m *machine) reviewLoss(ctx context.Context, r ownstore.Replacement, words 
 	if err := words.need(m, v.Replica.Charter()); err != nil {
 		return err
 	}
-	size, err := m.checkReadable(ctx, v, words.acceptsLoss, ownstore.CheckFolder(m.layout, r.Old) == nil)
+	size, err := m.checkReadable(ctx, v, words.acceptsLoss, isPluggedIn)
 	if err != nil {
 		return err
 	}
@@ -125,11 +136,10 @@ func countMembers(c ledger.Charter, l seats.Layout, some []seats.Seat) (n int) {
 
 // nameOtherVaults warns of the store's other vaults, which have lost the same votes and have words of their own.
 func (m *machine) nameOtherVaults(v *vault.Session) {
-	names, _ := v.Replica.Home.Names() // the vault was found among them
-	for _, name := range slices.DeleteFunc(names, v.Replica.Home.IsAside) {
-		p, _ := v.Replica.Home.Load(name) // its own commands report a damaged one
-		if first, _ := p.FirstCharter(); first.Network == m.layout.Network() && p.Vault != v.Replica.Vault() {
-			m.Warn("vault %s is in this store too; run the same command with --vault %s and its kit", name, name)
+	all, _ := m.vaultsInStore() // the vault was found among them
+	for _, other := range all {
+		if other.id != v.Replica.Vault() {
+			m.Warn("vault %s is in this store too; run the same command with --vault %s and its kit", other.name, other.name)
 		}
 	}
 }

@@ -85,8 +85,11 @@ func (m *machine) carryOut(ctx context.Context, r ownstore.Replacement, words ow
 			r.To[seat.Number] = to
 		}
 	}
+	r.Review = func(ctx context.Context, g ownstore.Gaps) error {
+		return m.reviewGaps(ctx, r.Old, g, words.acceptsLoss)
+	}
 	if len(r.Lost) > 0 {
-		if err := m.reviewLoss(ctx, r, &words); err != nil {
+		if err := m.reviewLoss(ctx, &r, &words); err != nil {
 			return err
 		}
 	}
@@ -99,7 +102,11 @@ func (m *machine) carryOut(ctx context.Context, r ownstore.Replacement, words ow
 	if err := m.confirmDead(ctx, r, words.yes); err != nil {
 		return err
 	}
-	if err := m.store.Replace(ctx, r, m.tell); err != nil {
+	err = m.store.Replace(ctx, r, m.tell)
+	if stuck, isStuck := errors.AsType[ownstore.UnmovableError](err); isStuck {
+		return m.remakeInstead(ctx, r, stuck, words)
+	}
+	if err != nil {
 		return err
 	}
 	if err := m.conclude(ctx, r.Path, words); err != nil {
@@ -107,4 +114,17 @@ func (m *machine) carryOut(ctx context.Context, r ownstore.Replacement, words ow
 	}
 	m.sayOutcome(now.Today(), next)
 	return nil
+}
+
+// remakeInstead goes on with a replacement in which a move has failed. Each call gives up one more seat, so it ends.
+//
+// SPEC: A seat that its disk is too broken to move is made anew, which needs the kit.
+func (m *machine) remakeInstead(ctx context.Context, r ownstore.Replacement, stuck ownstore.UnmovableError, words ownerFlags) (err error) {
+	m.Warn("%v; it has to be made anew", stuck)
+	if m.layout, err = m.store.Layout(); err != nil {
+		return err
+	}
+	lost := append(slices.Clone(r.Lost), stuck.Seat)
+	r.Lost = slices.DeleteFunc(m.layout.In(r.Old), func(seat seats.Seat) bool { return !slices.Contains(lost, seat) })
+	return m.carryOut(ctx, r, words)
 }

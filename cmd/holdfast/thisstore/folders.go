@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/stall"
 	"holdfast/node/ownstore"
@@ -150,7 +151,14 @@ func goneStore() situation.Store {
 }
 
 func explain(err error) error {
+	isOfNewDisk := errors.As(err, new(ownstore.NewDiskError))
 	switch {
+	case isOfNewDisk && diskfault.Of(err).LacksRoom():
+		return exit.WithHint(err, exit.Full, "nothing was given up; name a folder on a larger disk")
+	case isOfNewDisk && diskfault.Of(err).IsBroken():
+		return exit.WithHint(err, exit.Failed, "nothing was given up; check the new disk and its cable, and run the command again, or name another disk")
+	case errors.Is(err, ownstore.ErrGaps), errors.As(err, new(ownstore.UnmovableError)):
+		return exit.WithRemedy(err, exit.Failed, situation.Replace("that disk is failing, so replace it first", "OLD", "NEW"))
 	case errors.Is(err, ownstore.ErrUnfit) && errors.Is(err, ownstore.ErrAbsent):
 		return exit.WithHint(err, exit.Config, "nothing was written there; mount the disk; or, if none belongs there, make a folder in it and name that")
 	case errors.Is(err, ownstore.ErrUnfit) && linkguard.IsDenied(err):

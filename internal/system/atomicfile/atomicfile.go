@@ -82,12 +82,12 @@ func (t *File) Commit() error {
 		_ = linkguard.Remove(f.Name())
 		return fmt.Errorf("commit file: %w", err)
 	}
-	return unlessUnable(SyncDir(filepath.Dir(t.path)))
+	return UnlessUnable(SyncDir(filepath.Dir(t.path)))
 }
 
-// unlessUnable passes over a folder that its file system has no way to flush, as that of some
-// shares: the file is there, and as safe as it can be. Who has to know calls SyncDir.
-func unlessUnable(err error) error {
+// UnlessUnable returns the error of a flush, unless the file system has no way to flush, as that of some
+// shares: the file is there, and as safe as it can be.
+func UnlessUnable(err error) error {
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}

@@ -219,7 +219,7 @@ func TestDestroy(t *testing.T) {
 func TestFolderWithoutFlush(t *testing.T) {
 	for cause, fails := range map[error]bool{syscall.EINVAL: false, syscall.ENOTSUP: false, syscall.EIO: true, syscall.ENOSPC: true} {
 		err := fmt.Errorf("sync folder: %w", &fs.PathError{Op: "sync", Path: "/share", Err: cause})
-		if got := unlessUnable(err); (got != nil) != fails {
+		if got := UnlessUnable(err); (got != nil) != fails {
 			t.Errorf("%v: %v", cause, got)
 		}
 	}

@@ -1,11 +1,10 @@
 package atomicfile
 
 import (
-	"errors"
 	"io/fs"
 	"path/filepath"
-	"syscall"
 
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 )
@@ -36,7 +35,8 @@ func SyncAbove(path string) error {
 	}
 	for dir != filepath.Dir(dir) {
 		dir = filepath.Dir(dir)
-		if err := SyncDir(dir); errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {
+		err := SyncDir(dir)
+		if fault := diskfault.Of(err); fault == diskfault.Failing || fault.LacksRoom() {
 			return err
 		}
 	}
@@ -44,4 +44,4 @@ func SyncAbove(path string) error {
 }
 
 // SyncDirIfAble is SyncDir that passes over a file system which has no way to flush a folder.
-func SyncDirIfAble(path string) error { return unlessUnable(SyncDir(path)) }
+func SyncDirIfAble(path string) error { return UnlessUnable(SyncDir(path)) }

@@ -130,8 +130,7 @@ func (all folders) flush(root *os.Root) error {
 		if err == nil {
 			err = errors.Join(d.Sync(), d.Close())
 		}
-		cannot := errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported)
-		if err != nil && !cannot && !isAbsent(err) {
+		if atomicfile.UnlessUnable(err) != nil && !isAbsent(err) {
 			return err
 		}
 	}

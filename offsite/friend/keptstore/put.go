@@ -12,7 +12,7 @@ import (
 	"path"
 	"time"
 
-	"holdfast/internal/system/diskspace"
+	"holdfast/internal/system/diskfault"
 	"holdfast/offsite/remote"
 	"holdfast/store/backupdir"
 )
@@ -44,7 +44,7 @@ func (s *Store) Put(up Upload) (v remote.Version, err error) {
 		return v, err
 	}
 	defer release()
-	if v, err = s.store(up, release); diskspace.IsFull(err) {
+	if v, err = s.store(up, release); diskfault.Of(err).LacksRoom() {
 		err = fmt.Errorf("%w: %w", ErrDiskFull, err)
 	}
 	return v, err

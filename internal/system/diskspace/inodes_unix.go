@@ -1,6 +1,6 @@
 //go:build unix
 
-package volume
+package diskspace
 
 import (
 	"math"
@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inodes returns how many files the file system of path can still take, and how many in all; very
+// Inodes returns how many files the file system of path can still take, and how many in all; very
 // large numbers if it has no such limit, or does not say.
-func inodes(path string) (free, total int64) {
+func Inodes(path string) (free, total int64) {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(path, &fs); err != nil || fs.Files == 0 || uint64(fs.Ffree) > math.MaxInt64 {
 		return math.MaxInt64, math.MaxInt64

@@ -1,0 +1,36 @@
+package diskfault
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+func TestEachErrorHasItsKind(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	for cause, want := range map[error]Kind{
+		syscall.ENOSPC:  Full,
+		syscall.EDQUOT:  Full,
+		ErrNoInodes:     NoInodes,
+		syscall.EROFS:   ReadOnly,
+		syscall.EIO:     Failing,
+		syscall.EUCLEAN: Failing,
+		syscall.EBADMSG: Failing,
+		syscall.EACCES:  None,
+		syscall.ENOENT:  None,
+		syscall.EMFILE:  None,
+
+		errors.Join(syscall.ENOSPC, syscall.EIO):   Failing,
+		errors.Join(syscall.ENOSPC, syscall.EROFS): ReadOnly,
+	} {
+		if got := Of(fmt.Errorf("store: %w", &fs.PathError{Op: "write", Path: path, Err: cause})); got != want {
+			t.Errorf("%v is of kind %d, and not %d", cause, got, want)
+		}
+	}
+	if got := Of(nil); got != None {
+		t.Errorf("no error is of kind %d", got)
+	}
+}

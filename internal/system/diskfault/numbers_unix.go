@@ -1,0 +1,12 @@
+//go:build unix
+
+package diskfault
+
+import "syscall"
+
+func full() []syscall.Errno { return []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT} }
+
+func readOnly() []syscall.Errno { return []syscall.Errno{syscall.EROFS} }
+
+// failing has EBADMSG, by which file systems report a wrong checksum.
+func failing() []syscall.Errno { return append(ofThisSystem(), syscall.EIO, syscall.EBADMSG) }
