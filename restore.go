@@ -16,7 +16,8 @@ type Overwrite int
 // The default, and the values of --overwrite. With any of the latter, what exists also gets the snapshot's
 // permissions where they are wider.
 const (
-	// OverwriteIfOutdated replaces a file only if it is older than the snapshot's, and untouched since the backup.
+	// OverwriteIfOutdated replaces a file only if an earlier snapshot has its very content at that path. In the folder of a
+	// database or repository, it also removes such files if the snapshot lacks them.
 	// Any other that differs is kept, and the restore fails with ErrIncomplete. With Delete, it is OverwriteIfChanged.
 	OverwriteIfOutdated = Overwrite(restorer.IfOutdated)
 

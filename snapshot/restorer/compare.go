@@ -111,6 +111,6 @@ func (d *place) hasOtherContent(ctx context.Context, n *snapshot.Node) bool {
 	if !distrusts || !isRequested || r.options.Check == nil {
 		return false
 	}
-	same, _ := r.readsAs(ctx, d.folder, name, n) // in doubt it differs
+	same, _ := r.readsAs(ctx, r.src, d.folder, name, n) // in doubt it differs
 	return !same
 }

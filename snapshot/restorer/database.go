@@ -262,24 +262,29 @@ func (l *listing) hasJournal(database string) bool {
 	return false
 }
 
-// moveAside renames old journals, and then calls next. If either fails, the journals get their names back.
+// moveAside renames old journals, and then calls next. If either fails, the journals get their names back. Otherwise
+// those that a snapshot has are removed.
 //
 // They go when the database is complete. A crash then leaves the old database without its journal, which the
 // same restore replaces; the other order would leave the new one to be damaged.
-func (r *restoring) moveAside(d *place, names []string, next func() error) error {
+func (r *restoring) moveAside(j *restoreJob, names []string, next func() error) error {
 	if len(names) == 0 {
 		return next()
 	}
-	name, aside := names[0], names[0]+asideSuffix
+	d, name, aside := j.dir, names[0], names[0]+asideSuffix
+	isSaved := j.isStillSaved(name)
 	for n := 2; !d.folder.Lacks(aside) && n < 1000; n++ {
 		aside = fmt.Sprintf("%s%s-%d", name, asideSuffix, n)
 	}
 	if err := d.folder.Root().Rename(name, aside); filesys.IsGone(err) {
-		return r.moveAside(d, names[1:], next)
+		return r.moveAside(j, names[1:], next)
 	} else if err != nil {
 		return fmt.Errorf("move %s aside: %w", name, filesys.Cause(err))
 	}
-	err := r.moveAside(d, names[1:], next)
+	err := r.moveAside(j, names[1:], next)
+	if err == nil && isSaved && d.folder.Root().Remove(aside) == nil {
+		return nil
+	}
 	if err == nil || d.folder.Root().Rename(aside, name) != nil {
 		r.list(&r.sum.Aside, d.path()+"/"+aside)
 	}

@@ -74,7 +74,7 @@ func TestOldJournalsAreMovedAside(t *testing.T) {
 		"one file":                   {root: both, sub: "/db", db: "old", wal: snapshottest.WalStart, o: Options{Overwrite: IfChanged}, names: "db db-shm.before-restore db-wal db-wal.before-restore"},
 		"an older snapshot":          {root: plain, db: "old", wal: snapshottest.WalStart, o: Options{Overwrite: IfChanged}, names: aside},
 		"with delete":                {root: copied, db: "old", wal: snapshottest.WalStart, o: Options{Overwrite: IfChanged, Delete: true}, names: aside},
-		"work in its journal":        {root: copied, db: "old", wal: snapshottest.WalStart, o: Options{Started: time.Now().Add(time.Hour)}, names: "db db-shm db-wal", stays: true},
+		"work in its journal":        {root: copied, db: "old", wal: snapshottest.WalStart, names: "db db-shm db-wal", stays: true},
 		"its own journal":            {root: both, wal: snapshottest.WalStart, o: Options{Overwrite: Never}, names: "db db-shm.before-restore db-wal db-wal.before-restore"},
 		"kept despite delete":        {root: copied, db: "old", wal: snapshottest.WalStart, o: Options{Overwrite: Never, Delete: true}, names: "db db-shm db-wal", stays: true},
 		"no journal but by name":     {root: plain, wal: "diary", names: "db db-shm db-wal"},

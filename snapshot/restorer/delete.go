@@ -22,6 +22,7 @@ type surplus struct {
 	was     fs.FileInfo
 	disk    *disk
 	names   []string
+	set     *restoredSet // from which only earlier files go; nil with Delete
 }
 
 // prune notes what was in a restored folder and is not in the snapshot. Folders
@@ -29,19 +30,10 @@ type surplus struct {
 // read, or that is empty in the snapshot while it was to be backed up: a disk that was not
 // mounted. Links are removed, never followed, and mounted file systems stay as they are.
 func (r *restoring) prune(d *place) {
-	if !r.options.Delete || !d.found || d.way || d.mounted || d.folder == nil || r.unread[d.path()] {
+	if !r.options.Delete || !d.mayLose() {
 		return
 	}
-	s := surplus{at: d.at, rel: d.rel, was: d.was, disk: d.disk}
-	for i, name := range d.before.names {
-		switch {
-		case !d.before.unclaimed(i) || strings.HasPrefix(name, tempPrefix) || !r.deletable(d.rel+"/"+name):
-		case d.owns(name) || backupdir.IsOfNode(d.folder.Path(), name):
-			r.spareBackups(d.rel)
-		default:
-			s.names = append(s.names, name)
-		}
-	}
+	s := surplus{at: d.at, rel: d.rel, was: d.was, disk: d.disk, names: d.surplusNames()}
 	switch {
 	case len(s.names) == 0 || !r.scope.Listed(d.path()):
 	case !d.filled && (d.parent == nil || r.scope.Given()[d.path()]):
@@ -52,6 +44,25 @@ func (r *restoring) prune(d *place) {
 	}
 }
 
+// mayLose reports whether anything may be removed from the directory.
+func (d *place) mayLose() bool {
+	return d.found && !d.way && !d.mounted && d.folder != nil && !d.run.unread[d.path()]
+}
+
+// surplusNames returns the entries of the directory that no node has claimed, and that are not spared by their names.
+func (d *place) surplusNames() (names []string) {
+	for i, name := range d.before.names {
+		switch {
+		case !d.before.unclaimed(i) || strings.HasPrefix(name, tempPrefix) || !d.run.deletable(d.rel+"/"+name):
+		case d.owns(name) || backupdir.IsOfNode(d.folder.Path(), name):
+			d.run.spareBackups(d.rel)
+		default:
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // deletable reports whether the restore selects a path, and the backup would have stored it had
 // it existed.
 func (r *restoring) deletable(rel string) bool {
@@ -59,13 +70,17 @@ func (r *restoring) deletable(rel string) bool {
 	return r.selects(rel) && !r.excludedInFull(rel) && r.scope.Covers(path) && !r.unread[path] && (asked == nil || asked.Covers(path))
 }
 
-// removeSurplus ends a restore with Delete: what was there goes when all that was to be restored is
-// on the disk, and stays if anything is missing. A dry run tells of it in every case.
-func (r *restoring) removeSurplus(ctx context.Context, whole bool) {
+// removeSurplus ends a restore: what was there goes when all that was to be restored is on the disk, and stays if
+// anything is missing. For a set, only its own files count. A dry run tells of it in every case.
+func (r *restoring) removeSurplus(ctx context.Context, hasEnded bool) {
 	r.mu.Lock()
-	whole = whole && r.sum.Failed == r.spared
+	hasFailed := r.sum.Failed != r.spared
 	r.mu.Unlock()
 	for _, s := range r.surplus {
+		if s.set != nil {
+			hasFailed = r.hasFailedIn(s.set)
+		}
+		whole := hasEnded && !hasFailed
 		if !whole && !r.options.DryRun {
 			r.sum.Undeleted += int64(len(s.names))
 			continue
@@ -90,7 +105,7 @@ func (r *restoring) removeIn(ctx context.Context, in *filesys.Folder, s surplus)
 		defer (&place{run: r, was: now}).giveBack(in, ".")
 	}
 	for _, name := range s.names {
-		r.remove(ctx, extra{in: in, disk: s.disk, name: name, rel: s.rel + "/" + name})
+		r.remove(ctx, extra{in: in, disk: s.disk, name: name, rel: s.rel + "/" + name, set: s.set})
 	}
 	return nil
 }
@@ -110,6 +125,15 @@ type extra struct {
 	disk *disk
 	name string
 	rel  string
+
+	set     *restoredSet // from which only earlier files go; nil with Delete
+	surveys bool         // the set only notes what would go, and what would stay
+}
+
+// child returns an entry of x, which is the open folder f.
+func (x extra) child(f *filesys.Folder, name string) extra {
+	x.in, x.name, x.rel = f, name, x.rel+"/"+name
+	return x
 }
 
 // remove reports whether the thing is gone, or would be.
@@ -126,7 +150,7 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 		return true // another program has removed it
 	}
 	if err != nil {
-		r.fail(path, snapshot.File, fmt.Errorf("delete: %w", onTarget(err)))
+		r.failToRemove(x, snapshot.File, err)
 		return false
 	}
 	if r.scope.WouldIgnore(path, info.IsDir()) {
@@ -139,18 +163,32 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 			return false
 		}
 	}
-	if err == nil && !r.options.DryRun {
+	if err == nil && x.set != nil && !r.goesFromSet(ctx, x, info) {
+		return false
+	}
+	if err == nil && !r.options.DryRun && !x.surveys {
 		err = x.in.Root().Remove(x.name)
 	}
 	if err != nil {
-		r.fail(path, t, fmt.Errorf("delete: %w", onTarget(err)))
+		r.failToRemove(x, t, err)
 		return false
+	}
+	if x.surveys {
+		return true
 	}
 	r.mu.Lock()
 	r.sum.Deleted++
 	r.mu.Unlock()
 	r.report.Tell(snapshot.Event{Path: path, Type: t, Action: snapshot.Deleted, Size: info.Size()})
 	return true
+}
+
+func (r *restoring) failToRemove(x extra, t snapshot.Type, err error) {
+	if x.surveys { // it may hold anything
+		x.set.noteOther(x.rel)
+		return
+	}
+	r.fail(r.base+x.rel, t, fmt.Errorf("delete: %w", onTarget(err)))
 }
 
 // empty removes what is in a directory, which keeps its mode. A dry run changes no mode, so it takes a folder that it
@@ -163,7 +201,7 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (all b
 		r.keepOwn(r.base + x.rel)
 		return false, nil
 	}
-	if r.options.DryRun && r.ownsWithout(info, listRights) && r.mayWiden(x.in, x.name, info) {
+	if r.options.DryRun && x.set == nil && r.ownsWithout(info, listRights) && r.mayWiden(x.in, x.name, info) {
 		return true, nil
 	}
 	defer narrowAfter(r.widen(x.in, x.name, info), &err)
@@ -181,7 +219,7 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (all b
 		if held.Owns(name) || backupdir.IsOfNode(f.Path(), name) {
 			r.spareBackups(x.rel)
 			all = false
-		} else if !r.remove(ctx, extra{in: f, disk: x.disk, name: name, rel: x.rel + "/" + name}) {
+		} else if !r.remove(ctx, x.child(f, name)) {
 			all = false
 		}
 	}

@@ -6,7 +6,7 @@
 // # Files
 //
 //   - Start with restore, which has Restorer and Options. Then read walk, place and file.
-//   - What is in the target already: replace, reuse, older, outdated, delete, guard.
+//   - What is in the target already: replace, saved, past*, set*, reuse, older, outdated, delete, guard.
 //   - Metadata: meta_*, access, owner, time.
 //   - Damage and checks: damage, salvage, verify.
 package restorer

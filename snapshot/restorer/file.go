@@ -134,8 +134,8 @@ func (r *restoring) hasMeta(j *restoreJob) bool {
 	return !slices.ContainsFunc(n.Xattrs, lacksLabel)
 }
 
-// keep sets the metadata of what is there. It does not do that in vain, because a later restore would take the
-// new ctime for the user's work.
+// keep sets the metadata of what is there. It does not do that in vain, because the next backup would take the
+// new ctime for a change.
 func (r *restoring) keep(j *restoreJob) error {
 	if r.hasMeta(j) {
 		r.inPlaceNow(j, false)
@@ -227,7 +227,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 	if err == nil && j.spot.why == nil && r.changedSince(j, info) {
 		return fmt.Errorf("%w: it was made or changed during the restore", snapshot.ErrInTheWay)
 	}
-	err = r.moveAside(d, j.oldJournals(), func() error { return atomicfile.RenameIn(d.folder.Root(), temp, j.spot.name) })
+	err = r.moveAside(j, j.oldJournals(), func() error { return atomicfile.RenameIn(d.folder.Root(), temp, j.spot.name) })
 	if err != nil && info == nil && j.spot.why == nil {
 		other := spot{name: otherName(string(j.node.Name)), why: snapshot.ErrName}
 		if d.reserve(other.name, string(j.node.Name)) && d.folder.Root().Rename(temp, other.name) == nil {
@@ -249,7 +249,7 @@ func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 	case j.placed != nil && j.placed.Size() == info.Size() && j.placed.ModTime().Equal(info.ModTime()):
 		return false
 	case r.options.Overwrite == IfOutdated:
-		return !r.isOutdated(j, info)
+		return !j.replacesOnlySaved()
 	case r.options.Overwrite != IfNewer:
 		return r.options.Overwrite == Never
 	default:
@@ -277,7 +277,7 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 		err = onTarget(syncFile(f))
 	}
 	if err == nil && r.options.Verify { // while it is private: a part with its final owner is not continued
-		err = r.verify(ctx, f, &j.node, buf)
+		err = r.verify(ctx, r.src, f, &j.node, buf)
 	}
 	if err == nil {
 		err = r.takePart(j.dir.folder, f, temp)

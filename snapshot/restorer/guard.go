@@ -81,7 +81,7 @@ func limitByAll(all []snapshot.Snapshot, o Options) (Options, error) {
 // leavesOutAs reports whether Delete treats two snapshots alike.
 func leavesOutAs(s snapshot.Snapshot, other snapshot.Snapshot) bool {
 	a, b := Limit(s, Options{}), Limit(other, Options{})
-	a.of, b.of, b.Started = nil, nil, a.Started
+	a.of, b.of = nil, nil
 	return reflect.DeepEqual(a, b) && s.MayBeRelative() == other.MayBeRelative() && (s.CheckDelete() == nil) == (other.CheckDelete() == nil)
 }
 

@@ -87,7 +87,7 @@ func emptiedIn(s snapshot.Snapshot, sub string, o Options, selectsIn func(folder
 // With them a Restorer also applies CheckDelete and CheckLayout.
 func Limit(s snapshot.Snapshot, o Options) Options {
 	o.Paths, o.Unread, o.Omitted = nil, nil, s.Omitted
-	o.of, o.Started = &s, s.Span().From.Time()
+	o.of = &s
 	for _, p := range s.Paths {
 		o.Paths = append(o.Paths, string(p))
 	}

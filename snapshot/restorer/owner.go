@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"os/user"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -45,8 +46,8 @@ func (r *restoring) chooseOwners(ctx context.Context, root seal.ChunkID, subpath
 
 // replacesOlder reports whether IfNewer or IfOutdated is going to replace this machine's list of users or groups.
 func (r *restoring) replacesOlder(ctx context.Context, root seal.ChunkID, subpath, list string) bool {
-	byDate := r.options.Overwrite == IfNewer || r.options.Overwrite == IfOutdated
-	if !byDate || r.options.KeepOlder {
+	dependsOnFile := r.options.Overwrite == IfNewer || r.options.Overwrite == IfOutdated
+	if !dependsOnFile || r.options.KeepOlder {
 		return false
 	}
 	if !strings.HasPrefix(list+"/", treepath.Join(subpath)+"/") || !r.inPlace() {
@@ -60,10 +61,13 @@ func (r *restoring) replacesOlder(ctx context.Context, root seal.ChunkID, subpat
 	if err != nil {
 		return false
 	}
-	if r.options.Overwrite == IfOutdated && !r.isBeforeBackup(statusChangeOf(filesys.FolderByPath("/"), list, info)) {
-		return false
+	isOlder := info.ModTime().Before(n.MTime.Time())
+	if r.options.Overwrite == IfOutdated {
+		item := existingItem{in: filesys.FolderByPath(path.Dir(list)), name: path.Base(list), path: list, info: info}
+		found, _ := r.originOf(ctx, item, n) // the walk meets the same error
+		isOlder = found == inEarlier
 	}
-	return info.ModTime().Before(n.MTime.Time()) && r.selects(strings.TrimPrefix(list, r.base))
+	return isOlder && r.selects(strings.TrimPrefix(list, r.base))
 }
 
 // bringsUsers reports whether the users of the snapshot's machine are restored as well: with a

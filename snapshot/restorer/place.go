@@ -89,7 +89,7 @@ func (d *place) make(ctx context.Context) bool {
 		if d.parent.owns(string(d.node.Name)) { // the parent's comparison has covered it
 			d.backups = heldBackups{kind: backupdir.Inside, compared: true}
 		}
-		err = d.enter()
+		err = d.enter(ctx)
 	}
 	if errors.Is(err, errOwn) {
 		d.run.keepOwn(d.path())
@@ -104,7 +104,7 @@ func (d *place) make(ctx context.Context) bool {
 }
 
 // enter opens the directory in its parent, and makes it unless it is there.
-func (d *place) enter() error {
+func (d *place) enter(ctx context.Context) error {
 	p, dry := d.parent, d.run.options.DryRun || d.inKeptSet()
 	p.placing.Lock()
 	defer p.placing.Unlock()
@@ -125,6 +125,10 @@ func (d *place) enter() error {
 		}
 	case (d.way || d.run.scope.Names(d.path()) || !d.run.scope.Covers(d.path())) && mayLeadToFolder(p.folder, s.name):
 		return fmt.Errorf("%w: a link to a folder, which may hold more; restore SNAP:PATH into its place there, or remove the link", snapshot.ErrInTheWay)
+	case p.givesWayToFolder(ctx, s.name, d.path(), info):
+		if !dry {
+			err = p.folder.Root().Remove(s.name)
+		}
 	case d.run.options.Overwrite != Always:
 		return inTheWayOfFolder(p.folder, s.name, info)
 	default:

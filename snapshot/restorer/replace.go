@@ -6,8 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
-	"time"
 
 	"holdfast/snapshot"
 	"holdfast/snapshot/filesys"
@@ -15,7 +16,8 @@ import (
 
 // This file holds the rule of which existing files a restore replaces.
 //
-// SPEC: Without `--overwrite` or `--delete`, a restore replaces no file that may have changed since the snapshot.
+// SPEC: Without `--overwrite` or `--delete`, a restore replaces a file only if holdfast left it incomplete, or an earlier
+// snapshot or state of the bucket has that very content at that path.
 
 // judgeOther decides about something in a job's place that is no folder, and that Overwrite may replace.
 func (r *restoring) judgeOther(ctx context.Context, j *restoreJob, info fs.FileInfo) (verdict, error) {
@@ -41,21 +43,92 @@ func (r *restoring) judgeOther(ctx context.Context, j *restoreJob, info fs.FileI
 		return toWrite, nil
 	case o.Overwrite == IfNewer && !looksSame && at.Before(own.Time()):
 		return toWrite, nil
-	case o.Overwrite == IfOutdated && r.isOutdated(j, info):
-		return toWrite, nil
-	case o.Overwrite == IfOutdated && !looksSame && r.mayDifferOnlyByDate(j, info):
-		same, err := r.hasContent(ctx, j, info)
-		if same || err != nil {
-			return toLeave, err
-		}
+	case o.Overwrite == IfOutdated:
+		return r.judgeByContent(ctx, j, info)
 	}
 	return toSpare, nil
 }
 
-// mayDifferOnlyByDate reports whether it is worth reading a file that has another date.
-func (r *restoring) mayDifferOnlyByDate(j *restoreJob, info fs.FileInfo) bool {
-	areFiles := j.node.Type == snapshot.File && info.Mode().IsRegular()
-	return areFiles && info.Size() == j.node.Size && r.verifies()
+// judgeByContent decides about something that differs from the snapshot's, if only by its date.
+func (r *restoring) judgeByContent(ctx context.Context, j *restoreJob, info fs.FileInfo) (verdict, error) {
+	unit, journalsDiffer := info.(withJournals)
+	if journalsDiffer {
+		info = unit.FileInfo
+	}
+	found, err := r.noteOrigin(ctx, j, j.dir.existing(j.spot.name, j.path(), info), &j.node)
+	if found == unsaved {
+		return toSpare, err
+	}
+	onlyDateDiffers := found == inSnapshot && !journalsDiffer
+	hasLaterDate := !info.ModTime().Before(j.node.MTime.Time())
+	switch {
+	case onlyDateDiffers && hasLaterDate, onlyDateDiffers && r.options.KeepOlder:
+		return toLeave, nil
+	case r.options.KeepOlder:
+		return toSpare, nil
+	}
+	return r.judgeJournals(ctx, j)
+}
+
+// judgeJournals decides about a file whose own content is saved. A database is saved only if its journals are too.
+func (r *restoring) judgeJournals(ctx context.Context, j *restoreJob) (verdict, error) {
+	for _, name := range j.oldJournals() {
+		info, err := j.dir.folder.Lstat(name)
+		if err != nil || isIncomplete(info) {
+			continue
+		}
+		var wanted *snapshot.Node
+		if i := slices.IndexFunc(j.journals(), func(o restoreJob) bool { return o.spot.name == name }); i >= 0 {
+			wanted = &j.journals()[i].node
+		}
+		path := j.path() + strings.TrimPrefix(name, j.spot.name)
+		found, err := r.noteOrigin(ctx, j, j.dir.existing(name, path, info), wanted)
+		if err != nil {
+			return toSpare, err
+		}
+		if found == unsaved && holdsData(name, info.Size()) {
+			return toSpare, nil
+		}
+	}
+	return toWrite, nil
+}
+
+// noteOrigin is originOf for a job's file or one of its journals. The job remembers what is saved.
+func (r *restoring) noteOrigin(ctx context.Context, j *restoreJob, item existingItem, wanted *snapshot.Node) (origin, error) {
+	before := stampOf(item.in, item.name, item.info)
+	found, err := r.originOf(ctx, item, wanted)
+	if found == unsaved {
+		return unsaved, err
+	}
+	if j.saved == nil {
+		j.saved = map[string]stamp{}
+	}
+	j.saved[item.name] = before
+	return found, nil
+}
+
+// isStillSaved reports whether a name was found to be saved, and has not been written since.
+func (j *restoreJob) isStillSaved(name string) bool {
+	before, ok := j.saved[name]
+	if !ok {
+		return false
+	}
+	info, err := j.dir.folder.Lstat(name)
+	return err == nil && before.stillHolds(stampOf(j.dir.folder, name, info))
+}
+
+// replacesOnlySaved reports whether a job would still replace only saved content.
+func (j *restoreJob) replacesOnlySaved() bool {
+	isAtRisk := func(journal string) bool {
+		info, err := j.dir.folder.Lstat(journal)
+		return err == nil && !isIncomplete(info) && holdsData(journal, info.Size()) && !j.isStillSaved(journal)
+	}
+	return j.isStillSaved(j.spot.name) && !slices.ContainsFunc(j.oldJournals(), isAtRisk)
+}
+
+// givesWayToFolder reports whether the default replaces a file or link where the snapshot now has a folder.
+func (d *place) givesWayToFolder(ctx context.Context, name, path string, info fs.FileInfo) bool {
+	return d.run.options.Overwrite == IfOutdated && d.run.isEarlier(ctx, d.existing(name, path, info))
 }
 
 // verifies reports whether files that look the same are compared by content.
@@ -91,7 +164,7 @@ func (r *restoring) hasContent(ctx context.Context, j *restoreJob, info fs.FileI
 	if seen != nil && seen.body == j.node.Body() {
 		return true, nil
 	}
-	same, err := r.readsAs(ctx, j.dir.folder, j.spot.name, &j.node)
+	same, err := r.readsAs(ctx, r.src, j.dir.folder, j.spot.name, &j.node)
 	if same && seen != nil {
 		seen.body = j.node.Body()
 	}
@@ -100,14 +173,14 @@ func (r *restoring) hasContent(ctx context.Context, j *restoreJob, info fs.FileI
 
 // readsAs reports whether a file has a node's content. One that cannot be read has not. The error is the source's.
 // Only the walk calls it.
-func (r *restoring) readsAs(ctx context.Context, in *filesys.Folder, name string, n *snapshot.Node) (bool, error) {
+func (r *restoring) readsAs(ctx context.Context, src snapshot.Source, in *filesys.Folder, name string, n *snapshot.Node) (bool, error) {
 	f, err := in.OpenSource(name)
 	if err != nil {
 		return false, nil
 	}
 	f.SpareLocks() // the program that restores may have a database open itself
 	defer f.Close()
-	err = r.verify(ctx, f.File(), n, &r.buf)
+	err = r.verify(ctx, src, f.File(), n, &r.buf)
 	if errors.Is(err, snapshot.ErrVerify) || errors.Is(err, errReadAgain) {
 		return false, nil
 	}
@@ -131,84 +204,31 @@ func (r *restoring) linksToSame(ctx context.Context, j *restoreJob, info fs.File
 	if !r.verifies() {
 		return true
 	}
-	same, _ := r.readsAs(ctx, filesys.FolderByPath(filepath.Dir(path)), filepath.Base(path), &j.node) // in doubt it differs
+	same, _ := r.readsAs(ctx, r.src, filesys.FolderByPath(filepath.Dir(path)), filepath.Base(path), &j.node) // in doubt it differs
 	return same
 }
 
-// isOutdated reports whether the backup has seen a later version of what is in a job's place, and nothing has touched
-// that since. A database is as new as its journals.
-func (r *restoring) isOutdated(j *restoreJob, info fs.FileInfo) bool {
-	if r.options.KeepOlder || !r.predates(j, j.spot.name, info) {
-		return false
-	}
-	for _, name := range j.oldJournals() {
-		journal, err := j.dir.folder.Lstat(name)
-		if err != nil || isIncomplete(journal) || !holdsData(name, journal.Size()) {
-			continue
-		}
-		if !r.predates(j, name, journal) {
-			return false
-		}
-	}
-	return true
-}
-
-// predates is isOutdated for one name. The date alone does not tell, because any program can set it.
-func (r *restoring) predates(j *restoreJob, name string, info fs.FileInfo) bool {
-	at, own := j.dir.changedAt(name, &j.node, info), j.changed()
-	if !at.Before(own.Time()) || j.dir.disk.sameTime(at, own) {
-		return false
-	}
-	if seen := r.seen.find(info); seen != nil {
-		return r.isBeforeBackup(seen.ctime)
-	}
-	return r.isBeforeBackup(statusChangeOf(j.dir.folder, name, info))
-}
-
-// isBeforeBackup reports whether a ctime is known, and lies before the start of the backup.
-func (r *restoring) isBeforeBackup(ctime snapshot.Time) bool {
-	if ctime == (snapshot.Time{}) {
-		return false
-	}
-	at := ctime.Time()
-	if at.Nanosecond() == 0 { // the disk may have cut it to whole seconds, or to even ones
-		at = at.Add(2 * time.Second)
-	}
-	return at.Before(r.options.Started)
-}
-
-// statusChangeOf returns the ctime of a name; zero where the system does not say.
-func statusChangeOf(f *filesys.Folder, name string, info fs.FileInfo) snapshot.Time {
-	var now snapshot.Node
-	if filesys.FillSystem(&now, info).Known() {
-		return now.CTime
-	}
-	return f.ChangeTime(name, info)
-}
-
-// seenLinks remembers the target's files that have several names. The restore itself changes their ctime when it
-// replaces or adds one name, and must not take that for the user's work when it comes to the next.
+// seenLinks remembers the target's files that have several names, so that each is read once.
 type seenLinks struct {
 	mu    sync.Mutex
 	files map[[2]uint64]*seenLink // by device and inode
 }
 
 type seenLink struct {
-	mtime, ctime snapshot.Time
-	size         int64
-	body         [32]byte // of a node whose content it was found to have; the walk's
+	mtime snapshot.Time
+	size  int64
+	body  [32]byte // of a node whose content it was found to have; the walk's
 }
 
 // find returns how a file was first seen. It is nil if the file had one name then, or has been written since.
 func (s *seenLinks) find(info fs.FileInfo) *seenLink {
-	var now snapshot.Node
-	id := filesys.FillSystem(&now, info)
+	id := filesys.FillSystem(new(snapshot.Node), info)
 	key, mtime := [2]uint64{id.Dev(), id.Ino()}, snapshot.TimeOf(info.ModTime())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first := s.files[key]
 	if first == nil && id.Links() > 1 && !info.IsDir() {
-		first = &seenLink{mtime: mtime, ctime: now.CTime, size: info.Size()}
+		first = &seenLink{mtime: mtime, size: info.Size()}
 		s.files[key] = first
 	}
 	if first == nil || first.mtime != mtime || first.size != info.Size() {

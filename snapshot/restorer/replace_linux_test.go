@@ -22,11 +22,13 @@ import (
 
 // workedFolder is a folder in which a user does random work.
 type workedFolder struct {
-	t      *testing.T
-	random *rand.Rand
-	dir    string
-	date   time.Time // of the last ordinary write
-	writes int
+	t       *testing.T
+	random  *rand.Rand
+	dir     string
+	date    time.Time // of the last ordinary write
+	writes  int
+	names   []string  // of its files; nil for a few ordinary ones
+	earlier []Earlier // its backups
 }
 
 func newWorkedFolder(t *testing.T, random *rand.Rand) *workedFolder {
@@ -40,7 +42,12 @@ func newWorkedFolder(t *testing.T, random *rand.Rand) *workedFolder {
 
 func (w *workedFolder) anyPath() string {
 	names := []string{"a", "b", "c", "sub/a", "sub/d", "sub/e"}
-	return filepath.Join(w.dir, names[w.random.IntN(len(names))])
+	if w.names != nil {
+		names = w.names
+	}
+	path := filepath.Join(w.dir, names[w.random.IntN(len(names))])
+	must(w.t, os.MkdirAll(filepath.Dir(path), 0o755))
+	return path
 }
 
 // writeDated gives a file content that no other has had. All such contents have one size.
@@ -82,24 +89,19 @@ func (w *workedFolder) work(tricks bool) {
 	case kind == 6:
 		must(w.t, os.Chtimes(path, w.date.Add(time.Hour), w.date.Add(time.Hour)))
 	case kind == 7:
+		must(w.t, os.MkdirAll(filepath.Join(w.dir, "sub"), 0o755))
 		must(w.t, os.Chmod(filepath.Join(w.dir, "sub"), []fs.FileMode{0o700, 0o750, 0o777}[w.random.IntN(3)]))
 	default:
 		must(w.t, os.Rename(path, w.anyPath()))
 	}
 }
 
-// backUp returns a snapshot's root and the default options for it. It waits until the disk's clock has passed its start.
+// backUp returns a snapshot's root and the default options for it.
 func (w *workedFolder) backUp(m *snapshottest.MemStore, target string) (seal.ChunkID, Options) {
-	started, probe := time.Now(), filepath.Join(w.t.TempDir(), "clock")
 	root, _ := archive(w.t, m, archiver.Options{}, w.dir)
-	for {
-		must(w.t, os.WriteFile(probe, []byte("x"), 0o600))
-		info, err := os.Stat(probe)
-		must(w.t, err)
-		if info.ModTime().After(started) {
-			return root, Options{Target: target, Started: started, Check: Check}
-		}
-	}
+	o := Options{Target: target, Past: pastOf(w.earlier...), Check: Check}
+	w.earlier = append(w.earlier, earlierOf(m, root, time.Now(), new(int)))
+	return root, o
 }
 
 // fileStates returns the content of each file below a folder, and the mode of each file and folder.
@@ -243,7 +245,7 @@ func TestExistingFileGainsNoAccess(t *testing.T) {
 			m := snapshottest.NewMemStore()
 			n := c.stored.of(m.PutFile(t, "file", []byte("new")))
 			n.MTime = snapshot.Time{1_600_000_000, 0}
-			o := Options{Target: t.TempDir(), Check: Check, Started: time.Now().Add(time.Hour)}
+			o := Options{Target: t.TempDir(), Check: Check, Past: pastOfTrees(m, m.PutTree(t, m.PutFile(t, "file", []byte("old"))))}
 			path, date := filepath.Join(o.Target, "file"), n.MTime.Time()
 			if content == "old" {
 				date = date.Add(-time.Hour)

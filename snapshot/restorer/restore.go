@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
@@ -37,7 +36,7 @@ type Overwrite int
 // Always. A link to a folder stays where a directory is only on the way, or was backed up by name,
 // which goes through links: all that lies behind it would be gone from there.
 const (
-	IfOutdated Overwrite = iota // replace only what is older than in the snapshot, and untouched since the backup
+	IfOutdated Overwrite = iota // replace only what an earlier snapshot has; see Options.Past
 	Always                      // replace
 	Never                       // leave what is there
 	IfNewer                     // replace only what is older than in the snapshot
@@ -81,8 +80,10 @@ type Options struct {
 	// Leave are paths in the snapshot that are not restored, nor is what lies in them.
 	Leave     map[string]bool
 	Overwrite Overwrite
-	// Started is when the backup began. IfOutdated replaces nothing that was touched later.
-	Started time.Time
+	// Past has the earlier snapshots, whose files IfOutdated replaces. That needs Check. With nil, there are none.
+	Past *Past
+	// WholeSets updates the folder of a database or repository as IfOutdated does, whatever Overwrite is.
+	WholeSets bool
 	// KeepOlder makes IfOutdated leave whatever differs.
 	KeepOlder bool
 	// KeepClosed lets nothing that exists gain access for other users, as with IfOutdated, whatever Overwrite is.
@@ -216,6 +217,7 @@ func (r *Restorer) intoFolder(ctx context.Context, root seal.ChunkID, subpath st
 	}
 	run := newRestoring(r.Source, guarded)
 	defer run.releaseDisks()
+	defer guarded.Past.endPass()
 	ctx, run.cancel = context.WithCancelCause(ctx)
 	defer run.cancel(nil)
 	run.base = treepath.Join(subpath)

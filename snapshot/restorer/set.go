@@ -2,14 +2,17 @@ package restorer
 
 import (
 	"context"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"holdfast/snapshot"
 	"holdfast/snapshot/fileset"
 	"holdfast/snapshot/filesys"
+	"holdfast/store/backupdir"
 )
 
 // This file holds the rule for a folder whose files must fit together; see fileSet. Files of two states damage it, so
@@ -21,6 +24,14 @@ import (
 type restoredSet struct {
 	keptAt string          // its path on the disk, if it stays as it is
 	same   map[string]bool // by rel: the files that have the snapshot's content, and need not be read again
+
+	path      string    // in the snapshot
+	visited   time.Time // see sought
+	mayRemove bool      // the snapshot tells deleted files from those that it has left out
+	changes   bool      // the restore would write or remove something
+	begun     bool      // an early pass has updated it, and a program may be using it by now
+	surplus   []surplus // what the snapshot lacks
+	other     string    // by rel: the first file of those that may not go
 }
 
 // inKeptSet reports whether nothing may be written in the directory.
@@ -29,7 +40,8 @@ func (d *place) inKeptSet() bool { return d.set != nil && d.set.keptAt != "" }
 // judgeSet decides about a directory that was there, if it is the top of a set. Only the walk calls it.
 func (d *place) judgeSet(ctx context.Context) {
 	r := d.run
-	isOpen := d.set == nil && r.options.Overwrite == IfOutdated && !r.options.Delete
+	isWhole := r.options.Overwrite == IfOutdated || r.options.WholeSets
+	isOpen := d.set == nil && isWhole && !r.options.Delete
 	if !isOpen || d.folder == nil || len(d.before.names) == 0 || !d.beginsSet(ctx) {
 		return
 	}
@@ -37,9 +49,20 @@ func (d *place) judgeSet(ctx context.Context) {
 	if d == r.top {
 		n = r.wanted
 	}
-	d.set = &restoredSet{same: map[string]bool{}}
-	if d.probe(d.folder, d.rel, d.at, n).keepsAny(ctx) {
-		d.set.keptAt = filepath.Join(r.options.Target, d.at)
+	set := &restoredSet{same: map[string]bool{}, path: d.path(), visited: d.visited(), mayRemove: r.mayRemove(ctx)}
+	d.set = set
+	top := d.probe(d.folder, d.rel, d.at, n, d.was)
+	top.way = d.way
+	switch {
+	case top.keepsAny(ctx):
+		set.keptAt = filepath.Join(r.options.Target, d.at)
+	case set.begun || !set.changes:
+	case set.other != "":
+		set.keptAt = filepath.Join(r.options.Target, d.at)
+		other := spot{name: strings.TrimPrefix(set.other, d.rel+"/")}
+		r.spare(&restoreJob{dir: d, node: snapshot.Node{Type: snapshot.File}, rel: set.other, spot: other})
+	default:
+		r.surplus = append(r.surplus, set.surplus...)
 	}
 }
 
@@ -90,8 +113,8 @@ func liesInSet(path string) bool {
 }
 
 // probe returns a place in the same set, in which things are only judged.
-func (d *place) probe(f *filesys.Folder, rel, at string, n *snapshot.Node) *place {
-	p := &place{run: d.run, rel: rel, at: at, node: *n, folder: f, disk: d.disk, set: d.set}
+func (d *place) probe(f *filesys.Folder, rel, at string, n *snapshot.Node, was fs.FileInfo) *place {
+	p := &place{run: d.run, rel: rel, at: at, node: *n, folder: f, disk: d.disk, set: d.set, found: true, was: was}
 	p.shared = d.run.sharedIn(p.path())
 	return p
 }
@@ -107,11 +130,18 @@ func (d *place) keepsAny(ctx context.Context) bool {
 		return true
 	}
 	d.before = &listing{names: names.Names(), claimed: make([]bool, len(names))}
+	d.backups.kind = backupdir.OfListed(d.folder.Path(), d.before.names)
 	for {
 		n, err := reader.Read(ctx)
+		if snapshot.IsEnd(err) {
+			d.surveySurplus(ctx)
+			return false
+		}
+		if err != nil {
+			return true
+		}
+		d.claimPlacesOf(string(n.Name))
 		switch {
-		case err != nil:
-			return !snapshot.IsEnd(err)
 		case n.Type == snapshot.Dir && d.keepsInFolder(ctx, n):
 			return true
 		case n.Type != snapshot.Dir && d.keepsFile(ctx, n, journalsAhead(ctx, reader, n)):
@@ -120,34 +150,57 @@ func (d *place) keepsAny(ctx context.Context) bool {
 	}
 }
 
+// claimPlacesOf claims every entry that may stand for a name of the snapshot.
+func (d *place) claimPlacesOf(name string) {
+	d.filled = true
+	d.before.claim(otherName(name))
+	if isThere, _ := d.before.claim(name); !isThere && !d.folder.Lacks(name) { // the disk lists it under another spelling
+		d.before.alias(name)
+	}
+}
+
 func (d *place) keepsInFolder(ctx context.Context, n *snapshot.Node) bool {
 	name := string(n.Name)
 	info, err := d.folder.Lstat(name)
 	switch {
-	case filesys.IsGone(err) || !d.run.descends(d.rel+"/"+name):
+	case !d.run.descends(d.rel + "/" + name):
+		return false
+	case filesys.IsGone(err):
+		d.set.changes = true
 		return false
 	case err != nil:
 		return true
 	case !info.IsDir():
-		return !d.placed(name, info)
+		d.set.changes = true
+		return !d.placed(name, info) && !d.givesWayToFolder(ctx, name, d.path()+"/"+name, info)
 	}
 	f, err := d.folder.Sub(name, info)
 	if err != nil {
 		return true
 	}
 	defer f.Release()
-	return d.probe(f, d.rel+"/"+name, d.at+"/"+name, n).keepsAny(ctx)
+	inner := d.probe(f, d.rel+"/"+name, d.at+"/"+name, n, info)
+	inner.way = !d.run.selects(inner.rel)
+	isOtherDisk := filesys.FillSystem(new(snapshot.Node), info).Dev() != filesys.FillSystem(new(snapshot.Node), d.was).Dev()
+	isBelowMount := d.mounted || d.folder.MountedAt(name, isOtherDisk)
+	inner.mounted = isBelowMount && !d.run.scope.Given()[inner.path()]
+	return inner.keepsAny(ctx)
 }
 
 func (d *place) keepsFile(ctx context.Context, n *snapshot.Node, journals []snapshot.Node) bool {
 	r, name := d.run, string(n.Name)
 	j := restoreJob{dir: d, node: *n, rel: d.rel + "/" + name, spot: spot{name: name, found: true}}
 	info, err := d.folder.Lstat(name)
-	if filesys.IsGone(err) || !r.selects(j.rel) || d.inUnit[name] {
+	if !r.selects(j.rel) || d.inUnit[name] {
+		return false
+	}
+	if filesys.IsGone(err) {
+		d.set.changes = true
 		return false
 	}
 	if r.options.Early != nil {
 		if item, isDone := r.options.Early.find(j.at(), r.options.Turn); isDone {
+			d.set.begun = d.set.begun || item.left == 0
 			return item.left == toSpare
 		}
 	}
@@ -162,6 +215,7 @@ func (d *place) keepsFile(ctx context.Context, n *snapshot.Node, journals []snap
 	}
 	v, err := r.judgeFound(ctx, &j, info)
 	d.set.same[j.rel] = v == toKeep && err == nil
+	d.set.changes = d.set.changes || v == toWrite
 	return v == toSpare || err != nil
 }
 

@@ -23,7 +23,7 @@ var errReadAgain = errors.New("read again")
 
 // verify reads a file again and checks every chunk and hole. The error is ErrVerify
 // if it is another content, or the error of reading it.
-func (r *restoring) verify(ctx context.Context, f *os.File, n *snapshot.Node, buf *[]byte) error {
+func (r *restoring) verify(ctx context.Context, src snapshot.Source, f *os.File, n *snapshot.Node, buf *[]byte) error {
 	info, err := f.Stat()
 	if err != nil {
 		return onTarget(err)
@@ -41,7 +41,7 @@ func (r *restoring) verify(ctx context.Context, f *os.File, n *snapshot.Node, bu
 		dropCache(f)
 	}
 	data := dataReader(f, n)
-	err = snapshot.Rows(ctx, r.src, n, func(rows []byte) error {
+	err = snapshot.Rows(ctx, src, n, func(rows []byte) error {
 		for i := range len(rows) / snapshot.RowSize {
 			if err := ctx.Err(); err != nil {
 				return context.Cause(ctx)

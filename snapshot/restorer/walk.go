@@ -26,8 +26,9 @@ type restoreJob struct {
 	weight int64        // see weigh
 	older  *olderChunks // of the file that it replaces; nil unless that was searched
 
-	found  fs.FileInfo // what was in its place when it was judged; nil if nothing was
-	placed fs.FileInfo // what another snapshot has put there; nil if none has
+	found  fs.FileInfo      // what was in its place when it was judged; nil if nothing was
+	placed fs.FileInfo      // what another snapshot has put there; nil if none has
+	saved  map[string]stamp // by name: what it replaces, as it was when its content was found to be saved
 
 	unit    *unit   // of a database; nil otherwise
 	follows bool    // it is a journal in a unit
@@ -219,7 +220,7 @@ func (r *restoring) judge(ctx context.Context, j *restoreJob, journals []snapsho
 	}
 	j.spot, j.found = s, info
 	if info != nil {
-		r.seen.find(info) // before any of its names is touched
+		r.seen.find(info) // while it has all its names
 	}
 	if d.placed(s.name, info) {
 		j.placed = info
@@ -306,15 +307,21 @@ func (d *place) changedAt(name string, n *snapshot.Node, info fs.FileInfo) time.
 
 // looksSame compares without reading content.
 func (d *place) looksSame(name string, n *snapshot.Node, info fs.FileInfo) bool {
+	if n.Type != snapshot.File {
+		return isSameNonFile(d.folder, name, n, info)
+	}
+	return info.Mode().IsRegular() && info.Size() == n.Size && d.disk.sameTime(info.ModTime(), n.MTime)
+}
+
+// isSameNonFile compares with a node that is no regular file.
+func isSameNonFile(in *filesys.Folder, name string, n *snapshot.Node, info fs.FileInfo) bool {
 	t, ok := snapshot.TypeOf(info.Mode())
 	if !ok || t != n.Type {
 		return false
 	}
 	switch t {
-	case snapshot.File:
-		return info.Size() == n.Size && d.disk.sameTime(info.ModTime(), n.MTime)
 	case snapshot.Symlink:
-		target, err := d.folder.Readlink(name)
+		target, err := in.Readlink(name)
 		return err == nil && target == string(n.Target)
 	case snapshot.Char, snapshot.Block:
 		now := snapshot.Node{Type: t}

@@ -14,6 +14,7 @@ import (
 type consent struct {
 	overwrite  restorer.Overwrite
 	keepClosed bool // the user was asked about files, and not about permissions
+	wholeSets  bool // nor about databases and repositories, which the default would all have updated
 }
 
 // unasked returns what the options alone allow.
@@ -21,7 +22,7 @@ func unasked(o restorer.Options) consent {
 	if o.Overwrite == restorer.IfOutdated && o.Delete {
 		return consent{overwrite: restorer.IfChanged}
 	}
-	return consent{o.Overwrite, o.KeepClosed}
+	return consent{o.Overwrite, o.KeepClosed, o.WholeSets}
 }
 
 // consentFor returns what is settled for a snapshot so far.
@@ -36,6 +37,7 @@ func (r *Run) consentFor(snap catalog.Snapshot, o restorer.Options) consent {
 func (r *Run) consented(p Pass) restorer.Options {
 	c := r.consentFor(p.Snapshot, p.Options)
 	p.Options.Overwrite, p.Options.KeepClosed = c.overwrite, c.keepClosed
+	p.Options.WholeSets = c.wholeSets
 	return p.Options
 }
 
@@ -62,7 +64,7 @@ func (r *Run) settleConsent(ctx context.Context, p Pass) error {
 		r.consents[id] = consent{overwrite: restorer.IfOutdated}
 		return context.Cause(ctx)
 	}
-	r.consents[id] = consent{overwrite: restorer.IfChanged, keepClosed: true}
+	r.consents[id] = consent{overwrite: restorer.IfChanged, keepClosed: true, wholeSets: true}
 	delete(r.inUse.checked, p.key()) // it has looked only at the files that were to be replaced without asking
 	if err := r.findInUse(ctx, p); err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
@@ -47,17 +46,12 @@ func checkExclusions(snap catalog.Snapshot, o restorer.Options) error {
 	return nil
 }
 
-// clockSlack is how much the time of a ledger's entry may be rounded.
-const clockSlack = time.Second
-
 // guard returns the options with which a pass is safe, or a DeleteError. The Restorer would refuse
 // too, but only after Config.Ask has put its question.
 func (r *Run) guard(ctx context.Context, p Pass) (restorer.Options, error) {
 	o := restorer.Limit(p.Snapshot.Info, p.Options)
 	o.Check, o.Sync, o.Lost = r.src.Check, true, isLost
-	if stored := p.Snapshot.When(); !stored.IsZero() && stored.Add(clockSlack).Before(o.Started) { // its device's clock was ahead
-		o.Started = stored
-	}
+	o.Past = r.pastOf(p.Snapshot)
 	if r.src.Home.Dir != "" {
 		o.Own = slices.Concat(o.Own, r.src.Home.StateDirs())
 	}

@@ -176,7 +176,7 @@ func (r *Run) lookForInUse(ctx context.Context, p Pass) (seemsSame bool, _ error
 	changes := targetChanges{target: realPath(o.Target), path: p.Path}
 	changes.isFile = filetarget.IsFile(o.Target) || r.inUse.isDeletedFile(changes.target)
 	o.DryRun, o.Counters, o.Early, o.First, o.Shared = true, nil, nil, nil, nil
-	byContent := o.Overwrite == restorer.IfChanged || o.Verify
+	byContent := o.Overwrite == restorer.IfChanged || o.Overwrite == restorer.IfOutdated || o.Verify
 	o.Progress = func(e snapshot.Event) {
 		path, changed := changes.of(e)
 		isSameFile := e.Action == snapshot.Unchanged && !e.Kept && e.Type == snapshot.File

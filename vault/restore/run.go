@@ -29,6 +29,10 @@ type Source struct {
 	// Losses returns the sudden losses that a snapshot follows, in any source of its machine, and that were not
 	// accepted. It may be nil.
 	Losses func(context.Context, catalog.Snapshot) []catalog.Loss
+	// Snapshots lists those whose files a restore replaces by default, if they are earlier ones. For a bucket, BucketPast
+	// takes its place. Both may be nil.
+	Snapshots  func(context.Context) []catalog.Snapshot
+	BucketPast *restorer.Past
 	// Fetch is called before each early pass with its pattern, and after the last one with nil. Its error ends
 	// the restore. It may be nil.
 	Fetch func(ctx context.Context, first *snapshot.Matcher) error
@@ -42,7 +46,12 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	check := func(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 		return cat.Profile.Keys.Check(kind, id, plain)
 	}
-	return Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.LossesFollowed}
+	src := Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.LossesFollowed}
+	src.Snapshots = func(ctx context.Context) []catalog.Snapshot {
+		all, _ := cat.Snapshots(ctx, catalog.Filter{}) // without a list, files that differ are kept
+		return all
+	}
+	return src
 }
 
 // FromData reads a bucket that is open, and leaves it open.
@@ -92,6 +101,7 @@ type Run struct {
 	consents   map[ident.CID]consent // by snapshot, once it is settled
 	superseded []catalog.Snapshot    // of which newer ones have supplied files
 	inUse      inUseCheck
+	pasts      map[ident.CID]*restorer.Past // by snapshot
 
 	lossChecked  map[string]bool  // by snapshot
 	fetchedEarly map[string]int64 // by snapshot: what its early passes have fetched
@@ -100,7 +110,10 @@ type Run struct {
 // New returns a Run. The caller calls Single or Hosts, and then Outcome.
 func New(src Source, cfg Config) *Run {
 	inUse := inUseCheck{finder: inuse.NewFinder(), checked: map[string]bool{}}
-	return &Run{src: src, cfg: cfg, consents: map[ident.CID]consent{}, inUse: inUse, lossChecked: map[string]bool{}, fetchedEarly: map[string]int64{}}
+	return &Run{
+		src: src, cfg: cfg, consents: map[ident.CID]consent{}, inUse: inUse, pasts: map[ident.CID]*restorer.Past{},
+		lossChecked: map[string]bool{}, fetchedEarly: map[string]int64{},
+	}
 }
 
 // Outcome returns what the restore has come to.

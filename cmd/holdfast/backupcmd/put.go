@@ -15,10 +15,10 @@ import (
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/outfile"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/atomicfile"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
@@ -145,6 +145,7 @@ func put(ctx context.Context, a *cli.App, b backuprun.Backup, args []string) err
 
 func GetCommand(a *cli.App) *cobra.Command {
 	var output string
+	var overwrite bool
 	c := &cobra.Command{
 		Use: "get CID", Short: "write one object to standard output, or into a file", GroupID: cli.GroupRecovery, Args: cli.Exactly(1),
 		Example: "  holdfast get bafkr4i... > contract.pdf\n  holdfast get bafkr4i... --output contract.pdf",
@@ -159,15 +160,17 @@ func GetCommand(a *cli.App) *cobra.Command {
 			if output == "" && cli.Terminal(a.Out) {
 				return exit.Usagef("standard output is a terminal; use --output FILE, or redirect it to a file or a pipe")
 			}
-			return get(c.Context(), a, cid, output)
+			return get(c.Context(), a, cid, outfile.File{App: a, Path: output, Overwrite: overwrite})
 		},
 	}
 	a.LineFlags(c)
-	c.Flags().StringVarP(&output, "output", "o", "", "write to this file, which is created or replaced only when all is written (default: standard output)")
+	c.Flags().StringVarP(&output, "output", "o", "", outfile.Help+" (default: standard output)")
+	outfile.AddOverwrite(c, &overwrite)
 	return c
 }
 
-func get(ctx context.Context, a *cli.App, cid ident.CID, output string) error {
+func get(ctx context.Context, a *cli.App, cid ident.CID, file outfile.File) error {
+	output := file.Path
 	if info, err := os.Lstat(output); err == nil && info.IsDir() {
 		return exit.WithHint(fmt.Errorf("%s is a folder", output), exit.Failed, "give --output the name of a file")
 	}
@@ -196,7 +199,7 @@ func get(ctx context.Context, a *cli.App, cid ident.CID, output string) error {
 		}
 		return w.Flush()
 	}
-	if err := atomicfile.WriteStream(output, size, func(w io.Writer) error { return v.WriteObject(ctx, cid, w) }); err != nil {
+	if err := file.Write(size, func(w io.Writer) error { return v.WriteObject(ctx, cid, w) }); err != nil {
 		return err
 	}
 	if a.JSON {

@@ -12,9 +12,9 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/outfile"
 	"holdfast/cmd/holdfast/restorecmd"
 	"holdfast/cmd/holdfast/snaps"
-	"holdfast/internal/system/atomicfile"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
@@ -24,6 +24,7 @@ type dumpFlags struct {
 	filter          catalog.Filter
 	bucket          snaps.BucketFlags
 	archive, target string
+	overwrite       bool
 }
 
 func DumpCommand(a *cli.App) *cobra.Command {
@@ -57,7 +58,8 @@ func DumpCommand(a *cli.App) *cobra.Command {
 	snaps.FilterFlags(c, &f.filter)
 	f.bucket.Add(c)
 	c.Flags().StringVarP(&f.archive, "archive", "a", "tar", "the `format` for a folder: tar, or zip, which has no ACLs, extended attributes, hard links or devices")
-	c.Flags().StringVarP(&f.target, "target", "t", "", "write to this `file`, which is replaced only when all is written")
+	c.Flags().StringVarP(&f.target, "target", "t", "", outfile.Help)
+	outfile.AddOverwrite(c, &f.overwrite)
 	return c
 }
 
@@ -117,5 +119,5 @@ func (f dumpFlags) output(a *cli.App, size int64, write func(io.Writer) error) e
 	if f.target == "" {
 		return buffered(a.Out)
 	}
-	return atomicfile.WriteStream(f.target, size, buffered)
+	return outfile.File{App: a, Path: f.target, Overwrite: f.overwrite}.Write(size, buffered)
 }

@@ -14,9 +14,9 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
+	"holdfast/cmd/holdfast/outfile"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/gateway"
-	"holdfast/internal/system/atomicfile"
 )
 
 // writtenMessage is printed by export car --output, and by get --output of an IPFS file, at its end.
@@ -31,6 +31,7 @@ func (writtenMessage) MessageType() string { return "summary" }
 // ExportCommand returns holdfast export.
 func ExportCommand(a *cli.App) *cobra.Command {
 	var output string
+	var overwrite bool
 	car := &cobra.Command{
 		Use: "car CID", Short: "write the IPFS blocks below a root as a CAR file", Args: cli.Exactly(1),
 		Long:    "Writes a CAR of version 1, as ipfs dag export does. Nothing is written unless the DAG is complete.\nIt works on every machine that may read, with or without a gateway.",
@@ -40,10 +41,11 @@ func ExportCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return exportCAR(c.Context(), destination{a, output}, root)
+			return exportCAR(c.Context(), destination{a, output, overwrite}, root)
 		},
 	}
-	car.Flags().StringVarP(&output, "output", "o", "", "write to this file, which is created or replaced only when all is written (default: standard output)")
+	car.Flags().StringVarP(&output, "output", "o", "", outfile.Help+" (default: standard output)")
+	outfile.AddOverwrite(car, &overwrite)
 	a.LineFlags(car)
 	c := &cobra.Command{
 		Use: "export", Short: "write data of the vault in another program's format", GroupID: cli.GroupStore,
@@ -72,8 +74,9 @@ func exportCAR(ctx context.Context, to destination, root cid.Cid) error {
 
 // destination is a file, or standard output if its name is empty.
 type destination struct {
-	a    *cli.App
-	file string
+	a         *cli.App
+	file      string
+	overwrite bool
 }
 
 func (d destination) check() error {
@@ -104,7 +107,7 @@ func (d destination) write(ctx context.Context, what string, size int64, fill fu
 	if d.file == "" {
 		err = counted(a.Out)
 	} else {
-		err = atomicfile.WriteStream(d.file, size, counted)
+		err = outfile.File{App: a, Path: d.file, Overwrite: d.overwrite}.Write(size, counted)
 	}
 	bars.Close()
 	if err != nil && d.file == "" && written.Load() > 0 {

@@ -28,7 +28,7 @@ func WithFiles(a *cli.App, c *cobra.Command) *cobra.Command {
 	c.Long = "Writes an object that holdfast put has stored, or a UnixFS file that was imported or pinned.\nA path leads through IPFS directories."
 	c.Example += "\n  holdfast get bafybei.../docs/index.html > index.html"
 	c.RunE = func(c *cobra.Command, args []string) error {
-		to := destination{a, c.Flag("output").Value.String()}
+		to := destination{a, c.Flag("output").Value.String(), c.Flag("overwrite").Value.String() == "true"}
 		if _, err := ident.ParseCID(args[0]); err != nil {
 			return getFile(c.Context(), to, args[0])
 		}

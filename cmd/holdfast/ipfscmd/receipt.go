@@ -48,7 +48,7 @@ func WithRoots(a *cli.App, c *cobra.Command) *cobra.Command {
 		if name := flagOfSnapshots(c); name != "" {
 			return exit.Usagef("--%s is only for a snapshot, not for an IPFS root", name)
 		}
-		return writeReceipt(c.Context(), destination{a, output}, root, c.Flag("brief").Value.String() == "true")
+		return writeReceipt(c.Context(), destination{a: a, file: output}, root, c.Flag("brief").Value.String() == "true")
 	}
 	return c
 }

@@ -120,7 +120,7 @@ func (f *recoverFlags) settleRestore(c *cobra.Command) error {
 	if c.Flags().Changed("target") && f.restore.Options.Target == "" {
 		return exit.Usagef("--target: %w", cli.ErrEmptyValue)
 	}
-	f.restore.Options.KeepOlder = true // a change may be dated by a clock that is behind
+	f.restore.NeverAsks = true
 	if len(f.plan.accepted) > 0 && f.restore.Options.Target == "" {
 		return exit.Usagef("--put-back needs --target DIR, where the files are restored first")
 	}

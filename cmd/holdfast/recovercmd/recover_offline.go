@@ -272,7 +272,7 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		src.Home = h
 	}
 	src.Check, src.Keys, src.Fetch = d.CheckChunk, d.ChunkKeys(), d.fetch
-	src.Losses = d.lossesFollowed
+	src.Losses, src.Snapshots = d.lossesFollowed, d.standingSnapshots
 	src.Read = func(_ context.Context, snap catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
 		if d.isSmall {
 			return d.Seek(snap, count), nil
@@ -280,6 +280,16 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		return d.ReadSnapshot(snap, count), nil
 	}
 	return src
+}
+
+// standingSnapshots returns the snapshots that were neither abandoned nor deleted.
+func (d *deadDisks) standingSnapshots(context.Context) (all []catalog.Snapshot) {
+	for _, s := range d.Listed() {
+		if !s.Abandoned && !s.Released {
+			all = append(all, s.Snapshot)
+		}
+	}
+	return all
 }
 
 func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, arg string) error {

@@ -163,6 +163,7 @@ func (d *deadDisks) restoreBucket(ctx context.Context, t *offline.Table, f offli
 	src.Read = func(context.Context, catalog.Snapshot, *object.Counters) (catalog.Data, error) {
 		return tree.Lend(), nil
 	}
+	src.BucketPast = d.BucketPast(f.bucket, f.time)
 	return restorecmd.RestoreFrom(d.App, src, f.restore, func(r *restorecmd.Restoring) error {
 		if t.Doubt != nil {
 			r.Run.Lose(catalog.Snapshot{}, t.Doubt)

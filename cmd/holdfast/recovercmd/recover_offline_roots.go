@@ -16,10 +16,11 @@ import (
 	"holdfast/bucket"
 	"holdfast/bucket/roots"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/outfile"
+	"holdfast/cmd/holdfast/restorecmd"
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot"
@@ -100,7 +101,7 @@ func (d *deadDisks) restoreRoots(ctx context.Context, t *offline.Table, f offlin
 	sum, bars := rootsMessage{Roots: len(all)}, d.watchReading(ctx)
 	for _, r := range all {
 		m := rootMessage(r)
-		if m.State, m.File, err = restoreRoot(ctx, t, r, f.restore.Options); err != nil {
+		if m.State, m.File, err = d.restoreRoot(ctx, t, r, f.restore); err != nil {
 			bars.Close()
 			return fmt.Errorf("restore IPFS root %s: %w", r.CID, err)
 		}
@@ -118,16 +119,20 @@ func (d *deadDisks) restoreRoots(ctx context.Context, t *offline.Table, f offlin
 		d.Say("next: holdfast import car FILE, or ipfs dag import FILE")
 	}
 	if f.restore.Report != "" {
-		err = writeReport(f.restore.Report, report.Bytes())
+		err = writeReport(f.restore.ReportFile(d.App), report.Bytes())
 	}
 	return errors.Join(err, d.endRoots(t, sum.Complete == sum.Roots))
 }
 
-func writeReport(path string, lines []byte) error {
-	file, err := linkguard.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+func writeReport(to outfile.File, lines []byte) error {
+	if err := to.Vacate(); err != nil {
+		return err
+	}
+	file, err := linkguard.OpenFile(to.Path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
+	defer to.Remember()
 	_, err = file.Write(lines)
 	return errors.Join(err, file.Close())
 }
@@ -169,7 +174,8 @@ func isLost(err error) bool {
 }
 
 // restoreRoot gives a CAR its name only when it is complete. That name holds the CID, so another content is a damaged copy.
-func restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, o restorer.Options) (state, name string, err error) {
+func (d *deadDisks) restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, f restorecmd.RestoreFlags) (state, name string, err error) {
+	o := f.Options
 	name = ipfs.FileName(r)
 	file := filepath.Join(o.Target, name)
 	if info, err := os.Lstat(file); err == nil {
@@ -179,7 +185,7 @@ func restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, o restorer
 			return "", "", fmt.Errorf("%s is not its complete CAR, and --overwrite never keeps that file", cli.FileName(file))
 		}
 	}
-	err = atomicfile.WriteStream(file, r.Bytes, func(w io.Writer) error { return dag.Export(ctx, ipfs.Blocks(t), r.CID, w) })
+	err = f.Output(d.App, file).Write(r.Bytes, func(w io.Writer) error { return dag.Export(ctx, ipfs.Blocks(t), r.CID, w) })
 	switch {
 	case !isLost(err):
 		return rootRestored, name, err
@@ -187,7 +193,7 @@ func restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, o restorer
 		return rootLost, "", nil
 	}
 	name = strings.TrimSuffix(name, ".car") + ".partial.car"
-	return rootPartial, name, atomicfile.WriteStream(filepath.Join(o.Target, name), r.Bytes, func(w io.Writer) error {
+	return rootPartial, name, f.Output(d.App, filepath.Join(o.Target, name)).Write(r.Bytes, func(w io.Writer) error {
 		_, _, err := ipfs.Salvage(ctx, t, r.CID, w, isLost)
 		return err
 	})

@@ -54,6 +54,7 @@ func restoreBucket(ctx context.Context, a *cli.App, s *vault.Session, st poll.St
 	}
 	snaps.TellVersions(a, b.Versions)
 	src := RestoreSource{Source: restore.FromData(b.Lend(), s.Catalog), network: s, standing: st}
+	src.BucketPast = b.Past()
 	return RestoreFrom(a, src, f, func(r *Restoring) error { return r.Single(ctx, b.Snapshot, sub, false) })
 }
 

@@ -61,7 +61,7 @@ func (r *Restoring) tellChosen(e restore.Chosen) {
 		others = append(others, id[:min(len(id), 8)])
 	}
 	if len(others) > 0 {
-		r.Warn("an earlier run restored other snapshots into this target (%s): their old and deleted files stay, which can corrupt a database; recover into an empty folder", prose.Some(others))
+		r.Warn("an earlier run restored other snapshots into this target (%s): files that were deleted since may stay, which can corrupt a database; recover into an empty folder", prose.Some(others))
 	}
 }
 

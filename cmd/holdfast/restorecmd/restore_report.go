@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/backupflags"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/outfile"
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filetarget"
@@ -37,20 +38,22 @@ const (
 type report struct {
 	app    *cli.App
 	file   *restore.Report
-	target string // as it was typed
-	given  string // see RestoreFlags.target
+	named  outfile.File // of --report
+	target string       // as it was typed
+	given  string       // see RestoreFlags.target
 
 	onlyMissing bool     // the file is made when data is missing, and lists only that
 	whole       bool     // it is a recovery, and names its snapshots
 	earlier     []string // see restore.Config.Earlier
 
 	started bool
+	refused error // why it has not started
 	states  map[fileState]int64
 }
 
 // newReport chooses the report of a restore: the file of --report, or one in the target.
 func newReport(a *cli.App, f RestoreFlags) *report {
-	r := &report{app: a, target: f.Options.Target, given: f.target(), whole: f.ReportAll, states: map[fileState]int64{}}
+	r := &report{app: a, named: f.ReportFile(a), target: f.Options.Target, given: f.target(), whole: f.ReportAll, states: map[fileState]int64{}}
 	switch {
 	case f.Report != "" || f.Options.DryRun: // a dry run has no --report
 		r.file = restore.ReportAt(f.Report, r.target, backupflags.HoldsSecret)
@@ -70,15 +73,19 @@ func (r *report) begin() error {
 	if err := r.file.Begin(); err != nil {
 		return exit.Usagef("--report: %w", err)
 	}
-	return nil
+	return r.named.Check()
 }
 
 // start replaces the report of an earlier run, once, and keeps the snapshots that it named.
 func (r *report) start() error {
 	if r.started {
-		return nil
+		return r.refused
 	}
 	r.started = true
+	r.refused = r.named.Vacate()
+	if r.refused != nil {
+		return r.refused
+	}
 	if err := r.file.Start(); err != nil {
 		return exit.Usagef("--report: %w", err)
 	}
@@ -179,7 +186,11 @@ func (r *report) finish(end error) error {
 	if r.file.Opened() {
 		r.write(last)
 	}
-	switch err := r.file.Close(); {
+	err := r.file.Close()
+	if r.file.Opened() {
+		r.named.Remember()
+	}
+	switch {
 	case err != nil && end == nil:
 		return exit.WithHint(fmt.Errorf("everything was restored, but the report failed: %w", err), exit.Unread, "run the same command again with --report FILE in another place")
 	case err != nil:

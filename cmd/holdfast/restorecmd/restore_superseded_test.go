@@ -76,10 +76,12 @@ func TestRecoveryNoticesOtherSnapshotsInItsTarget(t *testing.T) {
 	}
 	s.Must(os.WriteFile(s.Path("pos", "db"), []byte("newer"), 0o600))
 	s.Run(0, "backup", "--vault", "shop", "--host", "pos", s.Path("pos"))
+	s.Must(os.WriteFile(s.Path("out", "pos", snapshot.PathIn(s.Path("pos", "db"))), []byte("edited"), 0o600))
 	_, errs := s.Run(3, again...)
 	s.Has(errs, "an earlier run restored other snapshots", "an empty --target")
-	_, errs = s.Run(3, reported...)
+	_, errs = s.Run(0, reported...)
 	s.Has(errs, "an earlier run restored other snapshots")
+	s.Has(string(s.Restored(s.Path("second"), "pos", "db")), "newer")
 	if _, errs := s.Run(0, append(reported, "--target", s.Path("third"))...); strings.Contains(errs, "earlier run") {
 		t.Errorf("in an empty target:\n%s", errs)
 	}

@@ -47,6 +47,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		{Flags: mailServer, Without: "mail", Why: "it is only for --mail"},
 		{Flags: "webhook-secret-file", Without: "webhook", Why: "it is only for --webhook"},
 	}
+	output := []cli.NoEffect{{Flags: "overwrite", Without: "output", Why: "it is only for --output"}}
 	watching := slices.Concat(routes, []cli.NoEffect{
 		{Flags: "config", With: "mail webhook exec", Why: "the routes of the flags replace those of the file"},
 	})
@@ -65,6 +66,9 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"config change":       {{Flags: "scheduler user", Without: "schedule", Why: "only --schedule changes a timer"}},
 		"diff":                {{Flags: "metadata", With: "bucket", Why: "it is only for snapshots"}},
 		"drill":               {{Flags: "wait-for-network", With: "offsite", Why: "--offsite asks no node"}},
+		"dump":                {{Flags: "overwrite", Without: "target", Why: "it is only for --target"}},
+		"export car":          output,
+		"get":                 output,
 		"find":                listing,
 		"guardian assist":     {{Flags: "key", With: "words", Why: "the key was chosen when the line was made"}},
 		"guardian invite":     {{Flags: "again", With: "withdraw", Why: "--withdraw makes no invitation"}},

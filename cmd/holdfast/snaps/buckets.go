@@ -17,6 +17,7 @@ import (
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/buckets/buckettree"
 	"holdfast/vault/buckets/bucketview"
@@ -126,6 +127,9 @@ func noSuchBucket(name string, others []string, at time.Time, doubt error) error
 	}
 	return exit.WithHint(err, exit.Failed, hint)
 }
+
+// Past returns the states of the bucket before this one.
+func (b *Bucket) Past() *restorer.Past { return b.table.Past(b.Tree.Bucket, b.At) }
 
 // Close leaves the session open.
 func (b *Bucket) Close() {

@@ -37,13 +37,19 @@ func OpenPath(ctx context.Context, rep *replica.Replica, st poll.Standing, p Pat
 	return t, err
 }
 
-// prefixes returns those of the folder, of the file and of the whole bucket. An escaped name may not give its key back.
+// prefixes returns those of the folder, of the file and of the whole bucket.
 func (p Path) prefixes() []string {
-	key := strings.Trim(p.Name, "/")
-	if !bucket.ValidKey(key) || strings.Contains(key, "%") {
+	key, ok := p.key()
+	if !ok {
 		return []string{""}
 	}
 	return []string{key + "/", key, ""}
+}
+
+// key returns the key that the path stands for. An escaped name may not give its key back.
+func (p Path) key() (key string, ok bool) {
+	key = strings.Trim(p.Name, "/")
+	return key, bucket.ValidKey(key) && !strings.Contains(key, "%")
 }
 
 func (p Path) selection(prefix string) table.Selection {
