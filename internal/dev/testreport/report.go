@@ -43,10 +43,14 @@ type report struct {
 	packages, tests []timing
 	failed          []string
 	skipped         []skip
+
+	passed      io.Writer // gets the name of each package that need not run again
+	allowed     allowedSkips
+	checksSkips bool
 }
 
 func newReport(out io.Writer) *report {
-	return &report{out: out, running: map[string][]event{}, results: map[string]string{}}
+	return &report{out: out, passed: io.Discard, running: map[string][]event{}, results: map[string]string{}}
 }
 
 // read passes on the lines that are not events.
@@ -107,6 +111,9 @@ func (r *report) endPackage(end event) {
 		r.failed = append(r.failed, end.Package)
 	} else {
 		output = output[max(0, len(output)-1):]
+	}
+	if end.Action == "pass" && !r.hasUnlistedSkip(end.Package) {
+		fmt.Fprintln(r.passed, end.Package)
 	}
 	died := !slices.ContainsFunc(output, event.endsAllTests)
 	for _, e := range output {

@@ -73,3 +73,19 @@ func TestACrashAfterATestThatPassedIsShown(t *testing.T) {
 		t.Errorf("a program that ran all its tests: %q, %v", got, err)
 	}
 }
+
+func TestOnlyWholePassesAreRecorded(t *testing.T) {
+	const input = `{"Action":"skip","Package":"m/listed","Test":"TestRoot"}
+		{"Action":"pass","Package":"m/listed"}
+		{"Action":"skip","Package":"m/unlisted","Test":"TestRoot"}
+		{"Action":"pass","Package":"m/unlisted"}
+		{"Action":"fail","Package":"m/failed"}
+		{"Action":"start","Package":"m/interrupted"}`
+	var passed strings.Builder
+	r := newReport(new(strings.Builder))
+	r.passed = &passed
+	r.allow(allowedSkips{{"listed", "TestRoot"}})
+	if err := r.read(strings.NewReader(passing + input)); err != nil || passed.String() != "a\nm/listed\n" {
+		t.Errorf("recorded are %q: %v", passed.String(), err)
+	}
+}

@@ -47,12 +47,26 @@ func (all allowedSkips) has(s skip) bool {
 	})
 }
 
+func folderOf(pkg string) string {
+	if _, folder, ok := strings.Cut(pkg, "/"); ok {
+		return folder
+	}
+	return "."
+}
+
+// allow makes every other skip a reason to test a package again.
+func (r *report) allow(skips allowedSkips) {
+	r.allowed = skips
+	r.checksSkips = true
+}
+
+func (r *report) hasUnlistedSkip(pkg string) bool {
+	return r.checksSkips && slices.ContainsFunc(r.skipped, func(s skip) bool { return s.folder == folderOf(pkg) && !r.allowed.has(s) })
+}
+
 // noteSkip remembers a skipped test with its own reason.
 func (r *report) noteSkip(end event) {
-	s := skip{folder: ".", test: end.Test}
-	if _, folder, ok := strings.Cut(end.Package, "/"); ok {
-		s.folder = folder
-	}
+	s := skip{folder: folderOf(end.Package), test: end.Test}
 	for _, e := range r.running[end.Package] {
 		line := strings.TrimSpace(e.Output)
 		if e.Test == end.Test && line != "" && !isFrame(line) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// Every rule that protects data keeps a test in the run for each merge: that run leaves out no test of the threat
+// Every rule that protects data keeps a test in the stages test and changed: they leave out no test of the threat
 // model, and no other test without a substitute.
-func TestEachMergeChecksEveryRule(t *testing.T) {
+func TestEachChangeChecksEveryRule(t *testing.T) {
 	rules, _ := readRules(t)
 	needed := slices.Clone(weakenThemselves)
 	for _, w := range rules {
@@ -44,7 +44,7 @@ func TestEachMergeChecksEveryRule(t *testing.T) {
 	}
 }
 
-// readOnlyFull returns the substitute of each test that a merge leaves out.
+// readOnlyFull returns the substitute of each test that the stage test leaves out.
 func readOnlyFull(t *testing.T) map[named]named {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, ".ci/only-full"))
