@@ -5,7 +5,7 @@ import lru "github.com/hashicorp/golang-lru/v2"
 // recent is a cache that drops the least recently used entry.
 //
 // It is an interface because every importer compiles the methods of each generic type that it can reach, even
-// through private fields. See "Build time" in CONTRIBUTING.md.
+// through private fields. See "Build time" in docs/contributing/checklists.md.
 type recent[K comparable, V any] interface {
 	Add(K, V) (evicted bool)
 	Get(K) (V, bool)

@@ -67,7 +67,7 @@ func TestStartPages(t *testing.T) {
 		}
 		t.Logf("round %d:\n%s", round+1, strings.Join(faults, "\n"))
 	}
-	t.Errorf("the pages and the program differ; CONTRIBUTING.md says what to do:\n%s", strings.Join(faults, "\n"))
+	t.Errorf("the pages and the program differ; docs/contributing/checklists.md says what to do:\n%s", strings.Join(faults, "\n"))
 }
 
 // transcript is a command as a page or the story spells it, and what it has shown.

@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/dev/effort"
 )
 
-// See "Build time" in CONTRIBUTING.md.
+// See "Build time" in docs/contributing/checklists.md.
 func TestImportersStaySmall(t *testing.T) {
 	effort.Slow(t)
 	for _, c := range []struct {
