@@ -72,6 +72,7 @@ type Report struct {
 //
 // If Latest follows a sudden loss that touches what is restored, no existing file is replaced or deleted, whatever the
 // options. The error is then ErrIncomplete, and names the IDs of the snapshots before and after the loss.
+// A torn database or a missing disk gives that error too, and only its own folder stays as it is.
 func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptions) (report Report, err error) {
 	o = cmp.Or(o, &RestoreOptions{})
 	err = v.use(ctx, toRead, func(ctx context.Context, s session) error {

@@ -1,10 +1,12 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"holdfast/internal/errkind"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -33,6 +35,16 @@ type Snapshot struct {
 	Files   int64
 	Bytes   int64
 	Partial bool // it is a checkpoint, with the files that its backup had finished
+
+	Flaws []Flaw // what is known against it, the gravest first
+}
+
+// Flaw is something that is known against a snapshot. If the snapshot is restored as Latest, a flaw in what is asked
+// for gives ErrIncomplete.
+type Flaw struct {
+	// Kind is "loss" after an open sudden loss, "missing_disk", or "torn_database". Later releases may add kinds.
+	Kind string
+	Path string // in the snapshot
 }
 
 // Snapshots lists snapshots, oldest first.
@@ -42,6 +54,7 @@ func (v *Vault) Snapshots(ctx context.Context, f Filter) (all []Snapshot, err er
 		if err != nil {
 			return err
 		}
+		s.Catalog.Examiner().Mark(ctx, found)
 		for _, snap := range found {
 			all = append(all, describe(snap))
 		}
@@ -59,6 +72,9 @@ func describe(snap catalog.Snapshot) Snapshot {
 	for _, p := range info.Paths {
 		s.Paths = append(s.Paths, string(p))
 	}
+	for _, f := range snap.Flaws("/", restorer.Options{}) {
+		s.Flaws = append(s.Flaws, Flaw{Kind: string(f.Kind), Path: cmp.Or(f.Path, "/")})
+	}
 	for _, object := range info.Objects {
 		s.Objects = append(s.Objects, ID{object})
 	}
@@ -73,5 +89,5 @@ func resolve(ctx context.Context, s session, ref, path string) (catalog.Snapshot
 	if err := s.Replica.CheckRead(); err != nil {
 		return catalog.Snapshot{}, err
 	}
-	return s.Catalog.Resolve(ctx, ref, catalog.Filter{Holds: path})
+	return s.Catalog.Resolve(ctx, ref, catalog.Filter{Holds: cmp.Or(path, "/")})
 }

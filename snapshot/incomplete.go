@@ -3,6 +3,7 @@ package snapshot
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // CheckDelete returns why the snapshot must not be restored with restorer.Options.Delete: it lacks
@@ -12,7 +13,7 @@ func (s Snapshot) CheckDelete() error {
 	switch {
 	case s.Partial:
 		return errors.New("it is partial, so files that were not backed up yet would be deleted")
-	case len(s.Emptied) > 0:
+	case s.EmptiedMore(), len(s.Emptied) > 0 && s.Omitted == nil: // otherwise Unseen names all such paths
 		return fmt.Errorf("%q was empty during the backup, perhaps an unmounted disk, and would be emptied", s.Emptied[0])
 	case s.Within:
 		return errors.New("it was made from a list of files, and does not cover everything in their folders")
@@ -22,4 +23,15 @@ func (s Snapshot) CheckDelete() error {
 		return fmt.Errorf("the backup could not read %d files, and did not record all their names", s.Stats.Unread)
 	}
 	return nil
+}
+
+// Unseen returns the record of what the backup has left out, with the emptied paths added: their disks may have had
+// any file. It is nil if the snapshot has no record.
+func (s Snapshot) Unseen() *Omitted {
+	if s.Omitted == nil || len(s.Emptied) == 0 {
+		return s.Omitted
+	}
+	unseen := *s.Omitted
+	unseen.Paths = slices.Concat(unseen.Paths, s.Emptied)
+	return &unseen
 }

@@ -15,6 +15,10 @@ type Loss struct {
 	Change loss.Change `cbor:"change"`
 	// Emptied says that the path, or a disk below it, is in Snapshot.Emptied. The loss ends when the files return.
 	Emptied bool `cbor:"emptied,omitempty"`
+	// Disks says, with Emptied, that each emptied place was a disk: its files may only be away.
+	Disks bool `cbor:"disks,omitempty"`
+	// Beyond says, with Emptied, that the rest of the path has suddenly lost files too.
+	Beyond bool `cbor:"beyond,omitempty"`
 	// Back is when a backup found its files again, in milliseconds. It is set only in Snapshot.Returned.
 	Back int64 `cbor:"back,omitempty"`
 }
@@ -22,6 +26,11 @@ type Loss struct {
 // Is reports whether two records are of the same loss.
 func (l Loss) Is(other Loss) bool {
 	return l.Before == other.Before && string(l.Path) == string(other.Path) && l.Change.Gone == other.Change.Gone
+}
+
+// Lasting returns the loss as an ordinary one, which no backup judges again.
+func (l Loss) Lasting() Loss {
+	return Loss{Before: l.Before, Path: l.Path, Change: l.Change, Back: l.Back}
 }
 
 // ID names the loss in an answer.

@@ -348,3 +348,35 @@ func TestOneMissingFileKeepsALossOpen(t *testing.T) {
 	s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true}) // which lets the kept snapshot go
 	s.waits()
 }
+
+func TestNeitherARevocationNorAnotherPathEndsALoss(t *testing.T) {
+	s := newLossShop(t)
+	old := s.joined("till")
+	good := old.night("good")
+	old.night("encrypted")
+	s.revoke("till")
+	s.tells(good)
+	successor := s.joined("till")
+	successor.dir = t.TempDir()
+	successor.night("encrypted")
+	s.tells(good)
+	s.decide(s.owner, good, backuprun.LossDecision{Accept: true})
+	s.tells()
+}
+
+func TestASuccessorInheritsALossAfterALateRevocation(t *testing.T) {
+	s := newLossShop(t)
+	old := s.joined("till")
+	good := old.night("good")
+	old.night("encrypted")
+	successor := s.joined("new")
+	successor.night("encrypted")
+	s.revoke("till")
+	s.tells(good)
+	for range 2 {
+		successor.night("encrypted")
+		s.tells(good)
+	}
+	successor.night("good")
+	s.tells()
+}

@@ -18,7 +18,7 @@ import (
 
 var (
 	// ErrRestoreIncomplete says that a restore has run to its end, and that the target is not as the source
-	// was: files have failed, were kept or have other names, metadata was refused, or Restore.Latest had a loss.
+	// was: files have failed, were kept or have other names, metadata was refused, or Restore.Latest had a flaw.
 	// If data is missing, the error is also object.ErrLost, object.ErrOutOfReach, or both.
 	ErrRestoreIncomplete = errkind.New(errkind.Incomplete, "not everything was restored")
 	// ErrDatabaseInUse says that a restore would change the files of a database that a program is using. Nothing was written.
@@ -79,6 +79,9 @@ func (s *Session) Restore(ctx context.Context, snap catalog.Snapshot, r Restore)
 		return out, err
 	}
 	out.Unmatched, out.MayLack = slices.Concat(end.UnmatchedInclude, end.UnmatchedExclude), restorer.MayLack(snap.Info, at, o) || snap.Omits(at)
+	if end.Verdict() == restore.HasFlaw {
+		return out, fmt.Errorf("%w: %s", ErrRestoreIncomplete, s.Catalog.Examiner().Explain(ctx, snap, end.Flawed[0].Flaw))
+	}
 	return out, out.err(end)
 }
 
@@ -112,8 +115,6 @@ func (r Restored) err(end restore.Outcome) error {
 	case restore.Kept:
 		return fmt.Errorf("%w: %d changed since the snapshot and were kept, such as %q; OverwriteIfChanged replaces them%s", ErrRestoreIncomplete, r.Kept, r.KeptPaths[0],
 			prose.Mark(r.KeptSet, ", but a database's folder must be emptied first"))
-	case restore.Emptied:
-		return fmt.Errorf("%w: a source was empty when the snapshot was made; earlier snapshots have its files", ErrRestoreIncomplete)
 	case restore.Renamed:
 		return fmt.Errorf("%w: the target does not allow all names, such as %q", ErrRestoreIncomplete, r.Renames[0].Path)
 	case restore.Unset:

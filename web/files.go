@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/snapshot"
+	"holdfast/vault/catalog"
 	"holdfast/vault/view/browse"
 	"holdfast/vault/view/past"
 	"holdfast/vault/view/tree"
@@ -33,6 +34,7 @@ type filesView struct {
 }
 
 type fileRow struct {
+	Mark                        mark   // of a hit: see flawMark
 	Name, URL                   string // of a folder
 	Kind                        string // folder, file or other
 	Size                        int64
@@ -145,7 +147,7 @@ func (v *vaultState) filesViewOf(dir tree.Entry) filesView {
 	if view.Buckets = snap == nil && dir.Path == tree.BucketsPath; snap == nil {
 		return view
 	}
-	view.In, view.Search.Snapshot, view.Search.Path = new(v.snapshotRow(snap)), refOf(snap), dir.Path
+	view.In, view.Search.Snapshot, view.Search.Path = new(v.snapshotRow(snap, dir.Path)), refOf(snap), dir.Path
 	view.Download, view.Restore = v.at("download", snap, dir.Path), v.at("restore", snap, dir.Path)
 	view.Trail = []link{{URL: v.at("files", snap, "/"), Text: say("files_top")}}
 	at := ""
@@ -157,9 +159,7 @@ func (v *vaultState) filesViewOf(dir tree.Entry) filesView {
 	if snap.Doubt != nil {
 		view.Notes = append(view.Notes, say("bucket_stale"))
 	}
-	if overview.Lacks(*snap) {
-		view.Notes = append(view.Notes, say("files_lacking"))
-	}
+	view.Notes = append(view.Notes, view.In.Notes...)
 	return view
 }
 
@@ -201,6 +201,7 @@ func (v *vaultState) addHits(ctx context.Context, view *filesView, t *tree.Tree,
 	for _, e := range found.Hits {
 		row := v.fileRow(e)
 		row.Name, row.Seen = e.Path, e.Snapshot.When()
+		row.Mark = flawMark(e.Snapshot, e.Path)
 		view.Files = append(view.Files, row)
 	}
 	if found.Cut {
@@ -223,6 +224,7 @@ type versionRow struct {
 	First, Last       time.Time
 	Size              int64
 	Download, Restore string
+	Mark              mark // see flawMark
 }
 
 func (s *Server) showVersions(w http.ResponseWriter, r *http.Request, v *vaultState) {
@@ -247,8 +249,18 @@ func (s *Server) showVersions(w http.ResponseWriter, r *http.Request, v *vaultSt
 
 func (v *vaultState) versionRow(one *past.Version) versionRow {
 	row := versionRow{Number: one.Number, Host: one.Last.Info.Host, First: one.First.When(), Last: one.Last.When()}
+	row.Mark = flawMark(one.Last, one.Path)
 	if one.Node != nil {
 		row.Size, row.Download, row.Restore = one.Node.Size, v.at("download", one.Last, one.Path), v.at("restore", one.Last, one.Path)
 	}
 	return row
+}
+
+// flawMark is zero unless a snapshot has a flaw at a path. What else its backup has missed says nothing about that file.
+func flawMark(s *catalog.Snapshot, path string) mark {
+	if len(s.FlawKinds(path)) == 0 {
+		return mark{}
+	}
+	gravest, _ := conditionOf(s, path)
+	return gravest
 }

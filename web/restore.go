@@ -34,7 +34,7 @@ func (s *Server) showRestore(w http.ResponseWriter, r *http.Request, v *vaultSta
 			return
 		}
 		home, _ := os.UserHomeDir() // without one, the user types the whole path
-		view.In, view.Path, view.Target = new(v.snapshotRow(e.Snapshot)), e.Path, filepath.Join(home, "restored-"+s.now().Format("2006-01-02-150405"))
+		view.In, view.Path, view.Target = new(v.snapshotRow(e.Snapshot, e.Path)), e.Path, filepath.Join(home, "restored-"+s.now().Format("2006-01-02-150405"))
 	}
 	s.renderRestore(w, r, v, view)
 }
@@ -65,7 +65,7 @@ func (s *Server) startRestore(w http.ResponseWriter, r *http.Request, v *vaultSt
 		return
 	}
 	key := taskKey{"restore", v.name}
-	view := restoreView{In: new(v.snapshotRow(e.Snapshot)), Path: e.Path, Target: typedPlace(r.PostFormValue("target")), Task: s.task(key)}
+	view := restoreView{In: new(v.snapshotRow(e.Snapshot, e.Path)), Path: e.Path, Target: typedPlace(r.PostFormValue("target")), Task: s.task(key)}
 	_, absent := os.Lstat(view.Target)
 	switch {
 	case !filepath.IsAbs(view.Target):
@@ -103,7 +103,8 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 				return withPlan(v, concern{Tone: bad, Text: say("restore_gone")}, withFriendsNames(plan, s.know(v).Copies))
 			}
 		}
-		return restoreResult(verdict, overview.Lacks(*e.Snapshot))
+		_, notes := conditionOf(e.Snapshot, e.Path)
+		return restoreResult(verdict, notes)
 	})
 }
 
@@ -130,7 +131,7 @@ func restoreCause(store situation.Store, err error) phrase {
 	return say("exit_other")
 }
 
-func restoreResult(verdict restore.Verdict, lacking bool) concern {
+func restoreResult(verdict restore.Verdict, notes []phrase) concern {
 	switch {
 	case verdict == restore.Lost:
 		return concern{Tone: bad, Text: say("restore_lost"), Next: say("next_check")}
@@ -140,8 +141,8 @@ func restoreResult(verdict restore.Verdict, lacking bool) concern {
 		return concern{Tone: watch, Text: say("restore_done"), Next: say("bucket_stale")}
 	case verdict < restore.Renamed:
 		return concern{Tone: bad, Text: say("restore_failed"), Next: say("exit_other")}
-	case lacking:
-		return concern{Tone: watch, Text: say("restore_done"), Next: say("files_lacking")}
+	case len(notes) > 0:
+		return concern{Tone: watch, Text: say("restore_done"), Next: notes[0]}
 	case verdict != restore.Whole:
 		return concern{Tone: watch, Text: say("restore_done"), Next: say("restore_altered")}
 	}

@@ -15,7 +15,6 @@ import (
 	"holdfast/vault/oldvault"
 	"holdfast/vault/replica"
 	"holdfast/vault/view/tree"
-	"holdfast/web/overview"
 )
 
 type snapshotsView struct {
@@ -33,8 +32,9 @@ type snapshotRow struct {
 	Paths, Tags  []string
 	Time         time.Time
 	Size         int64
-	Mark         mark   // of what it lacks
-	URL, Restore string // empty if it cannot be opened
+	Mark         mark     // of its gravest flaw, or of what it lacks
+	Notes        []phrase // the same in sentences
+	URL, Restore string   // empty if it cannot be opened
 }
 
 // at is the URL of a page about a path in a snapshot.
@@ -54,7 +54,8 @@ func refOf(s *catalog.Snapshot) string {
 
 func (v *vaultState) bucketsURL() string { return v.url + "/files?snapshot=" + bucketRef }
 
-func (v *vaultState) snapshotRow(s *catalog.Snapshot) snapshotRow {
+// snapshotRow describes a snapshot for a reader of one path.
+func (v *vaultState) snapshotRow(s *catalog.Snapshot, path string) snapshotRow {
 	row := snapshotRow{ID: short(s.ID()), Bucket: s.Bucket, Host: s.Info.Host, Paths: s.Names(), Tags: s.Info.Tags, Time: s.When(), Size: s.Info.Stats.Bytes}
 	if !s.Open {
 		row.Host, row.Mark = s.Device, mark{bad, say("snapshot_closed")}
@@ -64,10 +65,32 @@ func (v *vaultState) snapshotRow(s *catalog.Snapshot) snapshotRow {
 	if len(s.Info.Paths) == 1 && !s.Info.MayBeRelative() { // the folders above it are only on the way
 		row.URL = v.at("files", s, snapshot.PathIn(string(s.Info.Paths[0])))
 	}
-	if overview.Lacks(*s) {
-		row.Mark = mark{watch, say("snapshot_lacks")}
-	}
+	row.Mark, row.Notes = conditionOf(s, path)
 	return row
+}
+
+// conditionOf words what is known against a snapshot at a path. The mark is zero if nothing is.
+func conditionOf(s *catalog.Snapshot, path string) (gravest mark, notes []phrase) {
+	note := func(m mark, text phrase) {
+		if len(notes) == 0 {
+			gravest = m
+		}
+		notes = append(notes, text)
+	}
+	for _, kind := range s.FlawKinds(path) {
+		switch kind {
+		case catalog.AfterLoss:
+			note(mark{bad, say("snapshot_after_loss")}, say("files_after_loss"))
+		case catalog.MissingDisk:
+			note(mark{watch, say("snapshot_lacks")}, say("files_missing_disk"))
+		case catalog.TornDatabase:
+			note(mark{watch, say("snapshot_torn")}, say("files_torn"))
+		}
+	}
+	if s.Info.Partial || s.Info.Stats.Unread > 0 {
+		note(mark{watch, say("snapshot_lacks")}, say("files_lacking"))
+	}
+	return gravest, notes
 }
 
 // elsewhere leads to the vaults that a move connects with one, and that may have snapshots which it lacks.
@@ -174,7 +197,7 @@ func (s *Server) showSnapshots(w http.ResponseWriter, r *http.Request, v *vaultS
 		buckets = v.bucketsURL()
 	}
 	p := vaultPage(v, "snapshots", "snapshots", snapshotsView{
-		searchForm{Action: v.url + "/files"}, pageOf(r, "skip", pageRows, all, func(e tree.Entry) snapshotRow { return v.snapshotRow(e.Snapshot) }), causeOf(v.tree.peek().Err), buckets,
+		searchForm{Action: v.url + "/files"}, pageOf(r, "skip", pageRows, all, func(e tree.Entry) snapshotRow { return v.snapshotRow(e.Snapshot, "/") }), causeOf(v.tree.peek().Err), buckets,
 	})
 	p.Live, p.Age = liveSlow, v.tree.peek().age(v.url, s.now())
 	s.render(w, r, p)

@@ -39,6 +39,9 @@ func InSource(l catalog.Loss) concern.Concern {
 	if l.Emptied && l.Change.After.Items > 0 {
 		what = place + " has a disk or a path that is empty now"
 	}
+	if l.Beyond {
+		what += ", and has suddenly lost other files too"
+	}
 	c := concern.Concern{Kind: SuddenLoss, Key: l.Before + visible.Text(string(l.Path)), Severity: concern.Critical}
 	if !l.Last.Link.CID.Defined() {
 		c.Subject = what + lastIsDeleted

@@ -136,7 +136,7 @@ func (r *reading) sources(ctx context.Context, others bool) (all []source, err e
 		return nil, nil
 	}
 	err = hosts.Restore(ctx, restorer.Options{Target: r.target}, r.catalog.Warn, func(snap catalog.Snapshot, o restorer.Options) error {
-		r.catalog.WarnEmptied(snap)
+		r.catalog.WarnFlaws(ctx, snap, "/")
 		if r.target != "" && r.Sample == 0 { // the scratch folder gets the files that a recovery would write
 			o = r.restore.BesideNewer(ctx, hosts, snap, o)
 		}

@@ -37,7 +37,7 @@ func (r Rules) Move(ctx context.Context, from, to string) ([]Left, error) {
 	if !Within(from, r.Target) {
 		return nil, ErrOddPath
 	}
-	if err := cmp.Or(r.Check(to), checkNoLink(r.Target, from)); err != nil { // an earlier source may have brought a link
+	if err := cmp.Or(r.WhyHeld(from), r.Check(to), checkNoLink(r.Target, from)); err != nil { // an earlier source may have brought a link
 		return nil, err
 	}
 	m := move{stages: map[string]bool{}}

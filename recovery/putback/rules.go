@@ -33,6 +33,8 @@ type Rules struct {
 
 	PostgreSQL, MySQL bool // a dump may replace the data folders of that product
 
+	Held map[string]error // absolute places below the target that stay there, with the reasons
+
 	InUse *inuse.Finder // nil if databases in use are no obstacle
 }
 
@@ -166,9 +168,21 @@ type Left struct {
 	Why  error
 }
 
+// WhyHeld returns the reason if a place below the target is one of Held, or lies in one.
+func (r Rules) WhyHeld(place string) error {
+	for held, why := range r.Held {
+		if Within(place, held) {
+			return why
+		}
+	}
+	return nil
+}
+
 // survey finds what must stay of the file or folder from, whose old path is to.
 func (r Rules) survey(from, to string, kind fs.FileMode) (left []Left, _ error) {
 	switch {
+	case r.Held[from] != nil:
+		return []Left{{from, r.Held[from]}}, nil
 	case r.isOwn(to):
 		return []Left{{from, ErrOwn}}, nil
 	case kind&fs.ModeSymlink != 0 && r.leadsToOwn(to):

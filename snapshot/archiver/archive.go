@@ -66,6 +66,8 @@ type Options struct {
 	NewRules bool
 	// MountPoints are earlier results of Mounted. WasMounted is also asked about those that no longer exist.
 	MountPoints []string
+	// AtMount, if set, is told of each lasting mount point below the given paths, before Stored is told of its files.
+	AtMount func(path string)
 	// Unchanged is given the path and fresh metadata of a file. If it returns
 	// true, size, content and extents of the node that it returns are taken over
 	// and the file is not read. It is called from one goroutine, in the order of

@@ -50,6 +50,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n snapshot.Node, id f
 	if mount && !v.named() {
 		d.mounted = true
 		r.mounts.enter(d)
+		r.tellMount(path)
 	}
 	if v.named() && !v.src.inFolder() || mount && !transientMount.MatchString(path) {
 		d.origin = &origin{filepath.Join(v.in.Path(), v.name), info}

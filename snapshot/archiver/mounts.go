@@ -41,6 +41,15 @@ func (m *mounts) enter(d *pendingDir) {
 	m.here = append(m.here, mount{d.path, d.source})
 }
 
+func (r *archiving) tellMount(path string) {
+	if r.options.AtMount != nil && !ofSystem(path) && !IsTransientMount(path) {
+		r.options.AtMount(path)
+	}
+}
+
+// IsTransientMount reports whether programs create and remove a mount point as they work.
+func IsTransientMount(path string) bool { return transientMount.MatchString(path) }
+
 // beginsMount reports whether a disk, or a folder of the same disk, is mounted at a directory.
 func (v *visit) beginsMount(id filesys.Identity) bool {
 	switch from := v.parent.dev; {

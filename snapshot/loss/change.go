@@ -50,6 +50,9 @@ func (c Change) Kind() Kind {
 	return Replaced
 }
 
+// IsCut reports whether an item has shrunk so much that its data counts as lost.
+func IsCut(before, after int64) bool { return after*shrinkage < before }
+
 // OfOneItem returns the change of a stream. A look counts that both by its name and as a whole.
 func (c Change) OfOneItem() Change {
 	times := max(c.Before.Items, 1)

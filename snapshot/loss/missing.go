@@ -80,7 +80,7 @@ func (c Change) leastGone() int {
 
 func (it *missingItem) compare(later Item) {
 	it.stayed, it.then, it.fate = it.is(later), later.Content, overwritten
-	if later.Size*shrinkage < it.size {
+	if IsCut(it.size, later.Size) {
 		it.fate = cut
 	}
 }

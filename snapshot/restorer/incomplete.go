@@ -86,7 +86,7 @@ func emptiedIn(s snapshot.Snapshot, sub string, o Options, selectsIn func(folder
 // Limit returns options that tell a restore what the backup covered, so that Delete spares the rest.
 // With them a Restorer also applies CheckDelete and CheckLayout.
 func Limit(s snapshot.Snapshot, o Options) Options {
-	o.Paths, o.Unread, o.Omitted = nil, nil, s.Omitted
+	o.Paths, o.Unread, o.Omitted = nil, nil, s.Unseen()
 	o.of = &s
 	for _, p := range s.Paths {
 		o.Paths = append(o.Paths, string(p))

@@ -71,6 +71,7 @@ func (s session) backupOnce(ctx context.Context, b Backup) (Result, error) {
 	}
 	r, err := c.finish(last, snap)
 	r.Unread, r.Notes = unread, c.reader.archiver.Notes()
+	r.Unmounted = c.reader.paths.unmounted
 	if err != nil {
 		return r, c.checkpoints.interrupt(ctx, work, err)
 	}
@@ -206,7 +207,7 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 	defer c.drops.close()
 	c.reader.tellExpected(ctx)
 	if c.census = beginCensus(ctx, c.session, c.subject, c.reader.paths, c.reader.archiver); c.census != nil {
-		c.reader.archiver.Options.Stored = c.census.add
+		c.reader.archiver.Options.Stored = c.census.addStored
 		c.reader.archiver.Options.ResetStored = c.census.reset
 	}
 	reading, stop := context.WithCancelCause(ctx)

@@ -37,6 +37,8 @@ type census struct {
 	followsList bool         // the last look was of this job's previous list of files
 	thin        map[int]bool // the parts of whose files too few were carried over
 
+	inheritedBefore string // the state before the oldest loss that a source with backups of its own inherits now
+
 	mu     sync.Mutex
 	looks  []*loss.Look // for each of note.Parts
 	looked time.Time    // when they began
@@ -80,6 +82,7 @@ func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *path
 		n.noteInherited()
 	}
 	n.applyAcceptance()
+	n.paths.wasEmptied = catalog.Texts(n.note.Emptied)
 	n.beginLooks(n.now())
 	return n
 }
@@ -145,7 +148,13 @@ func isSoundDatabase(path string, node *snapshot.Node) bool {
 	return slices.Contains([]string{".db", ".db3", ".sqlite", ".sqlite3"}, strings.ToLower(filepath.Ext(path)))
 }
 
-// add is an archiver.Options.Stored.
+// addStored is an archiver.Options.Stored.
+func (n *census) addStored(path string, node *snapshot.Node) {
+	n.paths.sampler.add(path, node)
+	n.add(path, node)
+}
+
+// add counts a file of this snapshot or of an earlier one.
 func (n *census) add(path string, node *snapshot.Node) {
 	i := n.partOf(path)
 	if i < 0 {
@@ -184,6 +193,7 @@ func (n *census) judge(snap *snapshot.Snapshot) {
 	}
 	lasting := slices.DeleteFunc(slices.Clone(n.note.Losses), func(l snapshot.Loss) bool { return l.Emptied })
 	standing := slices.DeleteFunc(append(lasting, found...), n.isBack)
+	slices.SortStableFunc(standing, func(a, b snapshot.Loss) int { return cmp.Compare(n.placeOf(a), n.placeOf(b)) })
 	open := loss.Shorten(n.accepted.Open(standing), snapshot.MaxLosses, func(l snapshot.Loss) int64 { return l.Change.Size() })
 	if len(open) == 0 {
 		open = nil
@@ -193,41 +203,70 @@ func (n *census) judge(snap *snapshot.Snapshot) {
 	n.note.Returned = snap.Returned
 }
 
+// placeOf orders losses by age. That of an emptied path is found again by each backup, and keeps its place.
+func (n *census) placeOf(l snapshot.Loss) int {
+	isSame := func(old snapshot.Loss) bool { return old.Before == l.Before && string(old.Path) == string(l.Path) }
+	if i := slices.IndexFunc(n.note.Losses, isSame); i >= 0 {
+		return i
+	}
+	return len(n.note.Losses)
+}
+
 // judgePart returns the new losses of one part.
 //
-// An emptied path keeps the state from before. So the loss ends if the files return, and stays if junk takes their place.
+// An emptied path keeps the state from before. So the loss ends if the files return, and stays if others take their place.
 func (n *census) judgePart(i int, snap *snapshot.Snapshot) (found []snapshot.Loss) {
 	p, look := &n.note.Parts[i], n.looks[i]
 	has := func(path string) bool { return n.partOf(snapshot.PathIn(path)) == i }
 	if n.newSettings || n.recounted {
 		n.leaveOut(i, snap)
 	}
-	n.leaveOutKeys(i)
-	held, v := look.Held(), look.Finish()
-	if n.newSettings && !n.followsList {
-		look.Settle()
+	n.leaveOutFolders(i, n.archiver.KeysLeftOut())
+	held := look.Held()
+	earlier, wasEmptied := n.note.emptiedLoss(*p)
+	earlier = earlier.Lasting()
+	if wasEmptied && held.Items == 0 && !n.job.AllowEmpty { // only a person can tell whether its files return
+		found = append(found, earlier)
 	}
-	if l, open := n.note.emptiedLoss(*p); open && held.Items == 0 && !n.job.AllowEmpty { // only a person can tell whether its files return
-		l.Emptied = false
-		found = append(found, l)
-	}
-	if slices.ContainsFunc(catalog.Texts(snap.Emptied), has) {
+	if emptied := catalog.Texts(snap.Emptied); slices.ContainsFunc(emptied, has) {
 		if held.Items > 0 && !p.Always {
-			change := loss.Change{Before: held, After: look.Tally, Gone: max(0, held.Items-look.Tally.Items)}
-			found = append(found, snapshot.Loss{Before: p.Before, Path: p.Path, Change: change, Emptied: true})
+			found = append(found, n.lossOfEmptied(i, emptied))
 		}
 		return found
 	}
-	_, unmounted := n.archiver.Mounted()
-	allowed := look.Tally.Bytes == 0 || slices.ContainsFunc(unmounted, has) // or else it would be in Emptied
+	v := look.Finish()
+	if n.newSettings && !n.followsList {
+		look.Settle()
+	}
+	_, gone := n.archiver.Mounted()
+	allowed := look.Tally.Bytes == 0 || slices.ContainsFunc(slices.Concat(gone, n.paths.unmounted), has) // or else it would be in Emptied
 	if allowed {
 		look.Forgive()
 	} else {
 		found = append(found, n.enter(p, v)...)
 		n.noteReturns(i, v)
 	}
+	if wasEmptied && len(found) == 0 && slices.ContainsFunc(n.paths.unreturned, has) { // even if they are too few for a new alarm
+		found = append(found, earlier)
+	}
 	p.Before, p.Tracker = "", *look.Clone()
 	return found
+}
+
+// lossOfEmptied finishes the look of a part in which some paths are emptied. It judges the rest without them.
+func (n *census) lossOfEmptied(i int, emptied []string) snapshot.Loss {
+	p, look := n.note.Parts[i], n.looks[i]
+	held := look.Held()
+	n.leaveOutFolders(i, emptied)
+	rest := look.Held()
+	v := look.Finish()
+	change := loss.Change{Before: held, After: look.Tally, Gone: max(0, held.Items-rest.Items, held.Items-look.Tally.Items)}
+	hasRest := !slices.Contains(emptied, string(p.Path))
+	isFolder := func(path string) bool { return n.partOf(snapshot.PathIn(path)) == i && !n.paths.wasDisk(path) }
+	return snapshot.Loss{
+		Before: p.Before, Path: p.Path, Change: change,
+		Emptied: true, Disks: !slices.ContainsFunc(emptied, isFolder), Beyond: hasRest && v.Sudden != nil,
+	}
 }
 
 // enter notes a verdict, and returns its loss.

@@ -171,11 +171,11 @@ func (n *census) leaveOut(i int, snap *snapshot.Snapshot) {
 	n.looks[i].LeaveOut(func(name string) bool { return !strings.HasPrefix(name, "/") && scope.Omits(n.within[i]+name) })
 }
 
-// leaveOutKeys takes out of a part's look the keys that an earlier backup may have stored.
-func (n *census) leaveOutKeys(i int) {
+// leaveOutFolders takes out of a part's look what an earlier backup has stored at some paths, and this one has not.
+func (n *census) leaveOutFolders(i int, paths []string) {
 	var folders []string
-	for _, path := range n.archiver.KeysLeftOut() {
-		folders = append(folders, path+"/")
+	for _, path := range paths {
+		folders = append(folders, folderOf([]byte(path)))
 	}
 	if len(folders) > 0 {
 		n.looks[i].LeaveOut(func(name string) bool { return liesIn(name, folders) || liesIn(n.within[i]+name, folders) })

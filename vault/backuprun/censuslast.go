@@ -1,8 +1,10 @@
 package backuprun
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"holdfast/snapshot"
@@ -31,11 +33,17 @@ func (n *census) readLast(ctx context.Context, hasNotes bool) error {
 		return err
 	}
 	n.accepted = accepted
-	if last.Open && (!n.isOwn(last) || last.Info.Carried != nil && last.Info.Carried.Height == 0) {
-		if compare, err := n.takeOver(ctx, last); !compare {
-			n.forgetStates()
-			return err
-		}
+	compare := true
+	isCopy := last.Info.Carried != nil && last.Info.Carried.Height == 0
+	if begins := isCopy || !n.isOwn(last); begins && last.Open {
+		compare, err = n.takeOver(ctx, last)
+	}
+	err = errors.Join(err, n.inherit(ctx, n.isOwn(last)))
+	if !compare {
+		n.forgetStates()
+	}
+	if err != nil || !compare {
+		return err
 	}
 	for id, parts := range n.staleParts() {
 		switch {
@@ -88,16 +96,33 @@ func (n *census) isOwn(s catalog.Snapshot) bool {
 	return s.Link.Entry.Lane == n.Device() && s.Link.Entry.Source == n.source()
 }
 
-// takeOver begins a source after a predecessor, and reports whether to compare with that. A device in use goes on
-// telling of its own losses, so only those of a revoked one are inherited, and those that a move has carried.
+// takeOver begins a source after a predecessor, and reports whether to compare with that. It keeps only the losses
+// that a move has carried: a device in use goes on telling of its own, and inherit takes those of a revoked one.
 func (n *census) takeOver(ctx context.Context, last catalog.Snapshot) (compare bool, err error) {
 	e := last.Link.Entry
 	accepted, err := n.catalog().Acceptance(ctx, e.Lane, e.Source)
 	n.note.Losses, n.note.Returned = nil, nil
-	if n.history().Revoked[e.Lane] || n.isOwn(last) {
+	if n.isOwn(last) {
 		n.note.Losses = accepted.Open(last.Info.Losses)
 	}
 	return err == nil && !accepted.Always, err
+}
+
+// inherit puts the open losses of the revoked devices that this one succeeds before its own.
+func (n *census) inherit(ctx context.Context, hasBackedUp bool) error {
+	inherited, err := n.catalog().LossesToInherit(ctx, n.common)
+	inherited = slices.DeleteFunc(inherited, func(l snapshot.Loss) bool { return slices.ContainsFunc(n.note.Losses, l.Is) })
+	for i, l := range inherited {
+		if hasBackedUp { // this source compares with its own state, so it would not find an emptied path's loss again
+			inherited[i] = l.Lasting()
+		}
+	}
+	if hasBackedUp && len(inherited) > 0 { // its parts are counted again, so that bringing the files back is no further loss
+		n.inheritedBefore = inherited[0].Before
+		n.forgetStates()
+	}
+	n.note.Losses = append(inherited, n.note.Losses...)
+	return err
 }
 
 // replay counts the last snapshot, and first an earlier one, which tells what is settled. After a loss that is the one
@@ -107,6 +132,7 @@ func (n *census) replay(ctx context.Context, last catalog.Snapshot, parts []int)
 	if all := last.Info.Losses; len(all) > 0 && !all[0].Emptied {
 		earlier = all[0].Before
 	}
+	earlier = cmp.Or(n.inheritedBefore, earlier)
 	if earlier != "" {
 		_ = n.recountVersion(ctx, last, earlier, parts) // without it all files count as settled
 	}

@@ -20,7 +20,9 @@ func DryRun(ctx context.Context, s *vault.Session, b Backup) (r Result, err erro
 	if s == nil {
 		_, r.Snapshot.Stats, r.Unread, err = archiver.Paths(ctx, b.Paths)
 	} else if sub, err = sessionOf(s).newSubject(b); err == nil {
-		r.Snapshot, r.Unread, err = sessionOf(s).newSourceReader(sub, archiver, nil).archive(ctx)
+		reader := sessionOf(s).newSourceReader(sub, archiver, nil)
+		r.Snapshot, r.Unread, err = reader.archive(ctx)
+		r.Unmounted = reader.paths.unmounted
 	}
 	r.Notes = archiver.Notes()
 	return r, err

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"holdfast/snapshot"
+	"holdfast/vault/catalog"
 )
 
 // ErrEmptyStream says that a stream had no bytes, and that no snapshot was made of it.
@@ -19,7 +20,7 @@ var ErrEmptyStream = errors.New("the stream was empty; no snapshot was made")
 // snapshot.Snapshot.Emptied. These are given paths, and folders below them at which another
 // file system was mounted. Empty files count as none: a dump that has failed leaves one, and people
 // put one where a disk is to be mounted. Of a list only folders count: that one of its files is gone
-// is listed as unread.
+// is listed as unread. A missing disk counts even if its mount point has files.
 func (c *pathNotes) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	c.noting.Lock()
 	defer c.noting.Unlock()
@@ -40,6 +41,7 @@ func (c *pathNotes) emptied(ctx context.Context, stats snapshot.Stats) [][]byte 
 	}
 	hasContent := stats.Bytes > 0 || len(c.archiver.KeysLeftOut()) > 0 // keys are there, although they are not stored
 	var out [][]byte
+	var ended []string // their former files are no longer expected
 	for _, p := range c.common.Paths {
 		path := string(p)
 		switch {
@@ -48,7 +50,7 @@ func (c *pathNotes) emptied(ctx context.Context, stats snapshot.Stats) [][]byte 
 				now.add(c.pathID(path))
 			}
 		case c.mayBeEmpty(path):
-			meant.add(c.pathID(path))
+			ended = append(ended, path)
 		case before[c.pathID(path)] && (sure || begun[c.pathID(path)] || bare[path] || stats.Bytes == 0 || c.isVacant(path)),
 			!sure && !listed[path] && last.held(ctx, path, bare[path]), heldSince(path), gained(path) && c.isVacant(path):
 			now.add(c.pathID(path))
@@ -59,20 +61,28 @@ func (c *pathNotes) emptied(ctx context.Context, stats snapshot.Stats) [][]byte 
 	for _, p := range mounted {
 		now.add(c.pathID(p))
 	}
-	for _, p := range gone {
+	unmounted, retired := c.unmountedDisks(ctx, &last, setOf(slices.Concat(catalog.Texts(out), ended, gone)))
+	c.unmounted = unmounted
+	ended = append(ended, retired...)
+	for _, p := range slices.Concat(gone, c.unmounted) {
 		if c.mayBeEmpty(p) {
-			meant.add(c.pathID(p))
+			ended = append(ended, p)
 			continue
 		}
 		now.add(c.pathID(p))
 		out = append(out, []byte(p))
 	}
+	for _, p := range ended {
+		meant.add(c.pathID(p))
+	}
+	c.unreturned = c.findUnreturned(catalog.Texts(out))
 	if !c.job.AllowEmpty && (len(out) > 0 || stats.Unread > stats.Attributes) {
 		maps.Copy(now, before) // what lies behind the rest was not seen: a disk that fails today may be gone tomorrow
 		maps.DeleteFunc(now, func(id [16]byte, _ bool) bool { return meant[id] })
 	}
 	if !c.job.dryRun {
 		c.keepMountPoints(slices.Concat(mounted, gone))
+		c.keepSamples(mounted, catalog.Texts(out), ended)
 		c.keepHeld(now, meant, c.archiver.Omitted())
 	}
 	return out[:min(len(out), snapshot.MaxEmptied)]

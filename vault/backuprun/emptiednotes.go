@@ -29,6 +29,11 @@ type pathNotes struct {
 	meant     map[string]bool // the emptied paths whose loss was accepted, as they are in the snapshot
 	inherited filled          // what held files under the earlier settings of a new source
 	noting    sync.Mutex      // held while the reader or a checkpoint notes what holds files
+
+	sampler    *folderSampler
+	wasEmptied []string // in the last snapshot
+	unmounted  []string // after emptied: the disks that are missing although their folders have files, also accepted ones
+	unreturned []string // after emptied: see findUnreturned
 }
 
 // pathSession is what the pathNotes uses of a Session.
@@ -45,7 +50,7 @@ type pathSession interface {
 func newPathNotes(s pathSession, notes *sourceNotes, sub *subject, archiver *archiver.Archiver) *pathNotes {
 	return &pathNotes{
 		pathSession: s, notes: notes, job: sub.job, common: sub.common, given: sub.given, archiver: archiver, earlier: sub.earlierUnder,
-		meant: map[string]bool{}, inherited: filled{},
+		meant: map[string]bool{}, inherited: filled{}, sampler: newFolderSampler(),
 	}
 }
 

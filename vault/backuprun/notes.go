@@ -20,6 +20,8 @@ type notesContent struct {
 	HeldLists []byte `cbor:"held_lists,omitempty"`
 	// Mounts lists the mount points that backups have passed, newest first, each ended by a zero byte.
 	Mounts []byte `cbor:"mounts,omitempty"`
+
+	Folders []folderNote `cbor:"folders,omitempty"` // newest first
 }
 
 // mostHeldBytes limits each of Held, HeldLists and Mounts.

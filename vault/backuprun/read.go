@@ -55,6 +55,8 @@ func (sr *sourceReader) archive(ctx context.Context) (snapshot.Snapshot, []snaps
 	sr.archiver.Options.WasMounted = sr.paths.wasMounted()
 	sr.archiver.Options.NewRules = sr.paths.hasNewRules()
 	sr.archiver.Options.MountPoints = sr.paths.mountPoints()
+	sr.archiver.Options.AtMount = sr.paths.sampler.watchDisk
+	sr.paths.watchGiven()
 	var err error
 	snap.Root, snap.Stats, snap.Unread, err = sr.archiver.Paths(ctx, sr.subject.given)
 	if err == nil {

@@ -21,6 +21,7 @@ type Result struct {
 	Snapshot   snapshot.Snapshot
 	Unread     []snapshot.Unread
 	Notes      archiver.Notes
+	Unmounted  []string // missing disks whose mount points have other files
 	Durability Durability
 	Law        []string    // who holds more of its last entry than may be lost together, a line each
 	Segments   int         // that this run introduced, those of its checkpoints included

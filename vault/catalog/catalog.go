@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,6 +66,8 @@ type Snapshot struct {
 
 	lookAlike bool // it is listed for a path that only looks like its own
 
+	losses []Loss // see Examiner.Marked
+
 	newer   error // why it may not be the latest, if it was chosen as that
 	objects int   // from put, if Info is brief
 	unread  int64 // Info.Stats.Unread, if Info is brief
@@ -80,7 +83,7 @@ type Filter struct {
 	Objects            bool // what `put` has stored, too
 	TagRecords         bool // with Objects: the entries that change tags, and bucket commits, too
 	// Holds is a path that is to be read. Latest passes over snapshots whose sources cannot
-	// hold it, if there are others.
+	// hold it, if there are others. Resolve warns of the flaws at that path.
 	Holds string
 	// At, unless zero, leaves out what stands for a later time; see Snapshot.When.
 	At time.Time
@@ -292,14 +295,15 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 			err = poll.Absent("a snapshot that matches", f.explainTime(err), cat.doubtAmong(closed))
 		}
 		if err == nil {
-			cat.warnForeign(snap)
-			cat.WarnLoss(ctx, snap)
+			cat.WarnFlaws(ctx, snap, snap.SpellBySources(cmp.Or(f.Holds, "/")))
 		}
 		snap.newer = cat.Doubt()
 		return snap, err
 	}
 	snap, err := Named(all, ref)
-	if err == nil {
+	if err == nil && f.Holds != "" { // naming it is consent, and still gets the warning
+		cat.WarnFlaws(ctx, snap, snap.SpellBySources(f.Holds))
+	} else if err == nil {
 		cat.warnForeign(snap)
 	}
 	if errors.Is(err, ErrNoSnapshot) && len(ref) >= MinPrefix {

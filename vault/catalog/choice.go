@@ -10,9 +10,10 @@ type Choice struct {
 	Latest func(among []Snapshot) (Snapshot, error)
 }
 
-// Choice lists the snapshots that match.
+// Choice lists the snapshots that match, marked by an Examiner.
 func (cat *Catalog) Choice(ctx context.Context, f Filter) (Choice, error) {
 	all, closed, err := cat.list(ctx, f)
+	cat.Examiner().Mark(ctx, all)
 	foreign := cat.foreignAmong(all)
 	return Choice{all, closed, func(among []Snapshot) (Snapshot, error) { return cat.trustedLatest(among, closed, f, foreign) }}, err
 }

@@ -48,11 +48,3 @@ func Named(all []Snapshot, ref string) (Snapshot, error) {
 
 // SameSource reports whether two snapshots are of one device, one host and the same paths.
 func (s Snapshot) SameSource(other Snapshot) bool { return s.sourceKey() == other.sourceKey() }
-
-// EmptiedText says that a snapshot has no files in a source that held some before; it is empty otherwise.
-func (s Snapshot) EmptiedText() string {
-	if len(s.Info.Emptied) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("snapshot %.8s has no files in %q, which was empty at the time", s.ID(), s.Info.Emptied[0])
-}

@@ -80,7 +80,7 @@ func (cat *Catalog) latest(all, closed []Snapshot, f Filter) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	cat.warnNewer(found, closed)
-	cat.WarnEmptied(found)
+	cat.warnForeign(found)
 	return found, nil
 }
 
@@ -157,15 +157,6 @@ func (cat *Catalog) checkClosedRivals(found Snapshot, closed []Snapshot) error {
 	}
 	cat.warnClosed(rivals)
 	return nil
-}
-
-// WarnEmptied tells that a snapshot, which was taken for being the newest, lacks what earlier
-// ones have, or was made elsewhere with this device's key.
-func (cat *Catalog) WarnEmptied(snap Snapshot) {
-	cat.warnForeign(snap)
-	if text := snap.EmptiedText(); text != "" {
-		cat.Warn("%s; earlier ones do: see holdfast snapshots", text)
-	}
 }
 
 // warnNewer tells of what the same device has added since, and this machine cannot open.

@@ -22,7 +22,7 @@ type Loss struct {
 	// Last is the snapshot before the loss, or its replacement. It is not Open if it was deleted.
 	Last Snapshot
 	Kept bool // keep policies leave Last out
-	// Elsewhere is the snapshot of another source that lists the loss, if Newest does not. See LossesFollowed.
+	// Elsewhere is the snapshot of another source that lists the loss, if Newest does not. See Examiner.Losses.
 	Elsewhere *Snapshot
 }
 
@@ -39,16 +39,17 @@ func (cat *Catalog) Foreign() (map[ident.CID]bool, error) {
 	return foreign, nil
 }
 
-// Losses returns the open losses of the devices in use, oldest first, as of the last Sync.
+// Losses returns the open losses, oldest first, as of the last Sync.
 // A device that may not read finds none.
 func (cat *Catalog) Losses(ctx context.Context) ([]Loss, error) {
 	all, err := cat.listLosses(ctx, func(s snapshot.Snapshot) []snapshot.Loss { return s.Losses })
-	// A policy has a rule of its own for the last snapshot with a path that is empty now.
-	ranked := slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.Last.Open || l.Emptied })
+	// A policy has a rule of its own for the last snapshot with a path that is empty now, and leaves all of a revoked device.
+	staysAnyway := func(l Loss) bool { return l.Emptied || cat.isRevoked(l.Last) }
+	ranked := slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.Last.Open || staysAnyway(l) })
 	kept := loss.ChooseKept(ranked, func(l Loss) string { return l.Before }, func(l Loss) int64 { return l.Change.Size() })
 	for i, l := range all {
-		isStillEmpty := l.Last.Open && l.Emptied
-		all[i].Kept = isStillEmpty || kept[l.Before]
+		stays := l.Last.Open && staysAnyway(l)
+		all[i].Kept = stays || kept[l.Before]
 	}
 	return all, err
 }
@@ -57,7 +58,7 @@ func (cat *Catalog) Losses(ctx context.Context) ([]Loss, error) {
 func (cat *Catalog) ReturnedLosses(ctx context.Context) ([]Loss, error) {
 	all, err := cat.listLosses(ctx, func(s snapshot.Snapshot) []snapshot.Loss { return s.Returned })
 	now := cat.Council().Now().UnixMilli()
-	all = slices.DeleteFunc(all, func(l Loss) bool { return !loss.IsRecentReturn(l.Back, now) })
+	all = slices.DeleteFunc(all, func(l Loss) bool { return !loss.IsRecentReturn(l.Back, now) || cat.isRevoked(l.Newest) })
 	if len(all) == 0 {
 		return nil, err
 	}
@@ -103,15 +104,21 @@ func (cat *Catalog) listLosses(ctx context.Context, field func(snapshot.Snapshot
 		return nil, err
 	}
 	for _, lane := range cat.DeviceLanes() {
-		if cat.History.Revoked[lane] { // all its snapshots stay
-			continue
-		}
 		for _, links := range cat.bySource(lane) {
 			some, err := cat.lossesIn(ctx, slices.DeleteFunc(links, func(l history.Link) bool { return foreign[l.CID] }), field)
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, some...)
+			isInherited := false
+			if len(some) > 0 && cat.History.Revoked[lane] {
+				isInherited, err = cat.hasHeir(ctx, some[0].Newest)
+			}
+			if err != nil {
+				return nil, err
+			}
+			if !isInherited {
+				all = append(all, some...)
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Loss) int {
@@ -212,32 +219,4 @@ func (cat *Catalog) LastBackup(ctx context.Context, lane ident.PublicKey, source
 		return Snapshot{}, err
 	}
 	return *last, nil
-}
-
-// LossesBefore returns the losses that a snapshot follows, and that were not accepted, oldest first. In doubt a loss
-// is open. Their Newest is that snapshot.
-func (cat *Catalog) LossesBefore(ctx context.Context, snap Snapshot) (open []Loss) {
-	if len(snap.Info.Losses) == 0 {
-		return nil
-	}
-	e := snap.Link.Entry
-	accepted, _ := cat.Acceptance(ctx, e.Lane, e.Source)
-	for _, l := range accepted.Open(snap.Info.Losses) {
-		last, _ := cat.VersionOf(ctx, e.Lane, e.Source, l.Before) // a move or a rewrite may have given it another ID
-		open = append(open, Loss{Loss: l, Newest: snap, Last: last})
-	}
-	return open
-}
-
-// WarnLoss tells that a snapshot, which was taken for being the newest, follows a sudden loss. WarnEmptied tells of emptied paths.
-func (cat *Catalog) WarnLoss(ctx context.Context, snap Snapshot) {
-	open := cat.LossesBefore(ctx, snap)
-	if len(open) == 0 || open[0].Emptied {
-		return
-	}
-	before := open[0].Before
-	if open[0].Last.Open {
-		before = open[0].Last.ID()
-	}
-	cat.Warn("snapshot %.8s was made after a sudden loss of data; the last one before that is %.8s", snap.ID(), before)
 }

@@ -12,19 +12,84 @@ import (
 //
 // SPEC: A snapshot follows the losses that it lists, and those of the last earlier snapshot of each other source of its machine.
 
-// LossesFollowed is LossesBefore with the losses of the machine's other sources. They may be in other paths.
-func (cat *Catalog) LossesFollowed(ctx context.Context, snap Snapshot) []Loss {
-	listed := func(s Snapshot) []Loss { return cat.LossesBefore(ctx, s) }
-	if open, err := cat.Losses(ctx); err == nil && len(open) == 0 {
-		return listed(snap)
-	}
-	all, _ := cat.Snapshots(ctx, Filter{}) // what fails here also fails the restore
-	all, _ = cat.splitForeign(all)
-	isRevoked := func(s Snapshot) bool { return cat.History.Revoked[s.Link.Entry.Lane] } // its successor has taken its losses over
-	return snap.LossesAmong(slices.DeleteFunc(all, isRevoked), listed)
+// knownLosses answers for many snapshots, and reads the vault once. It does so only when it is asked.
+type knownLosses struct {
+	cat *Catalog
+
+	open     []Loss
+	openErr  error
+	hasOpen  bool
+	all      []Snapshot
+	hasAll   bool
+	accepted map[sourceRef]Acceptance
+	last     map[lossRef]Snapshot
 }
 
-// LossesAmong is LossesFollowed for a vault's snapshots, which come oldest first. Listed returns the open losses that one lists.
+// sourceRef names a source of one device.
+type sourceRef struct {
+	lane ident.PublicKey
+	id   [16]byte
+}
+
+func (s Snapshot) sourceRef() sourceRef { return sourceRef{s.Link.Entry.Lane, s.Link.Entry.Source} }
+
+type lossRef struct {
+	sourceRef
+	before string
+}
+
+// followedBy is Examiner.Losses. The losses of the machine's other sources may be in other paths.
+func (k *knownLosses) followedBy(ctx context.Context, snap Snapshot) []Loss {
+	listed := func(s Snapshot) []Loss { return k.listedBy(ctx, s) }
+	if !k.hasOpen {
+		k.open, k.openErr = k.cat.Losses(ctx)
+		k.hasOpen = true
+	}
+	isElsewhere := func(l Loss) bool { return l.Newest.sourceRef() != snap.sourceRef() }
+	if k.openErr == nil && !slices.ContainsFunc(k.open, isElsewhere) {
+		return listed(snap)
+	}
+	isInherited := func(s Snapshot) bool {
+		return k.cat.isRevoked(s) && !slices.ContainsFunc(k.open, func(l Loss) bool { return l.Newest.sourceRef() == s.sourceRef() })
+	}
+	return snap.LossesAmong(slices.DeleteFunc(slices.Clone(k.list(ctx)), isInherited), listed)
+}
+
+// list is Examiner.List. What fails here also fails the command.
+func (k *knownLosses) list(ctx context.Context) []Snapshot {
+	if !k.hasAll {
+		all, _ := k.cat.Snapshots(ctx, Filter{})
+		k.all, _ = k.cat.splitForeign(all)
+		k.hasAll = true
+	}
+	return k.all
+}
+
+// listedBy returns the losses that a snapshot lists, and that were not accepted, oldest first. In doubt a loss is open.
+// Their Newest is that snapshot.
+func (k *knownLosses) listedBy(ctx context.Context, snap Snapshot) (open []Loss) {
+	if len(snap.Info.Losses) == 0 {
+		return nil
+	}
+	if k.accepted == nil {
+		k.accepted = map[sourceRef]Acceptance{}
+		k.last = map[lossRef]Snapshot{}
+	}
+	source := snap.sourceRef()
+	if _, isKnown := k.accepted[source]; !isKnown {
+		k.accepted[source], _ = k.cat.Acceptance(ctx, source.lane, source.id)
+	}
+	for _, l := range k.accepted[source].Open(snap.Info.Losses) {
+		ref := lossRef{source, l.Before}
+		if _, isKnown := k.last[ref]; !isKnown {
+			k.last[ref], _ = k.cat.VersionOf(ctx, source.lane, source.id, l.Before) // a move or a rewrite may have given it another ID
+		}
+		open = append(open, Loss{Loss: l, Newest: snap, Last: k.last[ref]})
+	}
+	return open
+}
+
+// LossesAmong is Examiner.Losses for a vault's snapshots, which come oldest first. Listed returns the open losses that one lists.
 func (s Snapshot) LossesAmong(all []Snapshot, listed func(Snapshot) []Loss) []Loss {
 	open := listed(s)
 	for _, earlier := range s.forerunners(all) {
@@ -39,19 +104,15 @@ func (s Snapshot) LossesAmong(all []Snapshot, listed func(Snapshot) []Loss) []Lo
 // forerunners returns the last snapshot before this one of each other source of its machine, newest first. A host of
 // another name counts if all its backups are older than the first of this one, which may have replaced it.
 func (s Snapshot) forerunners(all []Snapshot) (found []Snapshot) {
-	type source struct {
-		lane ident.PublicKey
-		id   [16]byte
-	}
 	all = slices.DeleteFunc(slices.Clone(all), func(other Snapshot) bool { return !other.Open || other.Info.Partial })
 	began := slices.IndexFunc(all, func(other Snapshot) bool { return other.Info.Host == s.Info.Host })
 	goesOn := map[string]bool{}
 	for _, other := range all[max(began, 0):] {
 		goesOn[other.Info.Host] = other.Info.Host != s.Info.Host
 	}
-	seen := map[source]bool{{s.Link.Entry.Lane, s.Link.Entry.Source}: true}
+	seen := map[sourceRef]bool{s.sourceRef(): true}
 	for _, other := range slices.Backward(all) {
-		of := source{other.Link.Entry.Lane, other.Link.Entry.Source}
+		of := other.sourceRef()
 		if seen[of] || goesOn[other.Info.Host] || other.When().After(s.When()) {
 			continue
 		}

@@ -53,7 +53,7 @@ func (cat *Catalog) Predecessor(ctx context.Context, next snapshot.Snapshot, sou
 }
 
 func (cat *Catalog) kinshipOf(old Snapshot, next snapshot.Snapshot) kinship {
-	if old.Info.Within != next.Within || !slices.Equal(snapshot.FoldPaths(Texts(old.Info.Paths)), snapshot.FoldPaths(Texts(next.Paths))) {
+	if !haveSamePaths(old.Info, next) {
 		return unrelated
 	}
 	maker, own, h := old.Maker(), cat.Device(), cat.History

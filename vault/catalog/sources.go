@@ -190,13 +190,6 @@ func within(a, b string) bool { return a == b || b == "/" || strings.HasPrefix(a
 // meet reports whether one path lies in the other.
 func meet(a, b string) bool { return within(a, b) || within(b, a) }
 
-// Lacks reports whether something was empty when the snapshot was made, and held files before, of
-// what is at a path of it.
-func (s Snapshot) Lacks(at string) bool {
-	at = path.Clean("/" + at)
-	return s.Info.EmptiedMore() || slices.ContainsFunc(s.Info.Emptied, func(p []byte) bool { return meet(snapshot.PathIn(string(p)), at) })
-}
-
 // Newest returns the newest complete snapshot of each source: of one device, one host and the
 // same paths. Of a device's it is the last Preferred one by InOrder. They come oldest first. Closed are
 // the last ones of sources, unless f looks inside, that this machine cannot open: what is newest

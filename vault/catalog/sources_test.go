@@ -105,7 +105,7 @@ func TestFilterPathsOfLists(t *testing.T) {
 func TestLacks(t *testing.T) {
 	s := Snapshot{Info: snapshot.Snapshot{Emptied: [][]byte{[]byte("/srv/disk")}}}
 	for at, want := range map[string]bool{"/": true, "/srv": true, "/srv/disk": true, "/srv/disk/photos": true, "/srv/disk2": false, "/srv/shop": false} {
-		if s.Lacks(at) != want {
+		if (len(s.FlawKinds(at)) > 0) != want {
 			t.Errorf("%s: %v", at, !want)
 		}
 	}

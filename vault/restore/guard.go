@@ -49,7 +49,7 @@ func checkExclusions(snap catalog.Snapshot, o restorer.Options) error {
 // guard returns the options with which a pass is safe, or a DeleteError. The Restorer would refuse
 // too, but only after Config.Ask has put its question.
 func (r *Run) guard(ctx context.Context, p Pass) (restorer.Options, error) {
-	o := restorer.Limit(p.Snapshot.Info, p.Options)
+	o := restorer.Limit(p.Snapshot.Info, r.withoutHeld(p))
 	o.Check, o.Sync, o.Lost = r.src.Check, true, isLost
 	o.Past = r.pastOf(p.Snapshot)
 	if r.src.Home.Dir != "" {

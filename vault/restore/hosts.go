@@ -54,9 +54,6 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	}
 	err = hosts.Restore(ctx, o, warn, func(snap catalog.Snapshot, o restorer.Options) error {
 		r.tell(Begun{snap, o.Target})
-		if !hosts.IsNamed(snap) && restorer.EmptiedIn(snap.Info, "/", o) {
-			r.out.Emptied = true
-		}
 		return r.full(ctx, snap, "/", r.BesideNewer(ctx, hosts, snap, o))
 	})
 	if len(r.superseded) > 0 && (r.out.Lost || r.out.OutOfReach) {

@@ -81,7 +81,7 @@ func (r *Run) CheckSingle(ctx context.Context, snap catalog.Snapshot, path strin
 		return r.refusalBeforeWriting()
 	}
 	if latest {
-		r.checkLoss(ctx, snap, path) // it decides what would be changed
+		r.checkFlaws(ctx, snap, path, r.cfg.Options.Target) // it decides what would be changed
 	}
 	_ = r.findInUse(ctx, Pass{Snapshot: snap, Path: path, Options: r.cfg.Options}) // the pass tries again, and reports it
 	return r.refusalBeforeWriting()
@@ -89,9 +89,10 @@ func (r *Run) CheckSingle(ctx context.Context, snap catalog.Snapshot, path strin
 
 // CheckHosts is CheckSingle for Hosts. A database that any source would harm stops all of them.
 func (r *Run) CheckHosts(ctx context.Context, hosts catalog.AllHosts) error {
-	for _, snap := range hosts.Snapshots() {
+	folders := hosts.Folders()
+	for i, snap := range hosts.Snapshots() {
 		if !hosts.IsNamed(snap) {
-			r.checkLoss(ctx, snap, "/") // it decides what would be changed
+			r.checkFlaws(ctx, snap, "/", filepath.Join(r.cfg.Options.Target, folders[i])) // it decides what would be changed
 		}
 	}
 	silent := New(r.src, Config{})

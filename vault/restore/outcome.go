@@ -30,10 +30,11 @@ type Outcome struct {
 	Losses []catalog.Loss
 	// PathBefore is the restored path in the snapshot before that loss, if its folder has come back in another place since.
 	PathBefore string
+	// Flawed are the other flaws of such snapshots in what was asked for.
+	Flawed []Flawed
 
 	Mixed   bool // the target has files of snapshots that are no longer chosen
 	Skipped bool // a restore of all hosts has left out a source in the trash, or a fuller job
-	Emptied bool // the latest snapshot was made of a source that was empty then
 	Stale   bool // a bucket may lack writes that were acknowledged
 	Touched bool // anything at all was to be restored
 
@@ -54,7 +55,7 @@ const (
 	Failed
 	Kept
 	Skipped
-	Emptied
+	HasFlaw
 	Stale
 	Renamed
 	Unset
@@ -78,8 +79,8 @@ func (o Outcome) Verdict() Verdict {
 		return Kept
 	case o.Skipped:
 		return Skipped
-	case o.Emptied:
-		return Emptied
+	case len(o.Flawed) > 0:
+		return HasFlaw
 	case o.Stale:
 		return Stale
 	case o.Renamed > 0:

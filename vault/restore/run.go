@@ -26,8 +26,7 @@ type Source struct {
 	Keys  *seal.Keys                              // with them, a restore takes the chunks that a replaced file has; may be nil
 	Home  local.Home                              // whose keys stay as they are; zero if this machine has none
 	Note  func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
-	// Losses returns the sudden losses that a snapshot follows, in any source of its machine, and that were not
-	// accepted. It may be nil.
+	// Losses is as in catalog.Examiner. It may be nil.
 	Losses func(context.Context, catalog.Snapshot) []catalog.Loss
 	// Snapshots lists those whose files a restore replaces by default, if they are earlier ones. For a bucket, BucketPast
 	// takes its place. Both may be nil.
@@ -46,7 +45,7 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	check := func(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 		return cat.Profile.Keys.Check(kind, id, plain)
 	}
-	src := Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.LossesFollowed}
+	src := Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.Examiner().Losses}
 	src.Snapshots = func(ctx context.Context) []catalog.Snapshot {
 		all, _ := cat.Snapshots(ctx, catalog.Filter{}) // without a list, files that differ are kept
 		return all
@@ -133,7 +132,7 @@ func (r *Run) tell(e Event) {
 }
 
 // Single restores what a snapshot has at a path. Latest says that it was chosen as the newest one, so
-// that a loss or an emptied source in it counts against the outcome. The error is for what ends the work; files
+// that its flaws count against the outcome. The error is for what ends the work; files
 // that fail are in the Outcome.
 func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, latest bool) error {
 	if r.cfg.Options.Delete && len(r.cfg.First) > 0 {
@@ -147,7 +146,7 @@ func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, la
 	if err != nil {
 		return err
 	}
-	r.out.Emptied, r.out.Stale = latest && restorer.EmptiedIn(snap.Info, path, o), snap.Doubt != nil
+	r.out.Stale = snap.Doubt != nil
 	early := o
 	if len(r.cfg.First) > 0 {
 		early.Early = restorer.NewEarly()

@@ -140,6 +140,7 @@ func (v Vault) History(ctx context.Context, path string) (h History, err error) 
 			open = append(open, snap)
 		}
 	}
+	s.Catalog.Examiner().Mark(ctx, open)
 	h.Versions = past.Reader{
 		Failed: func(_ catalog.Snapshot, _ string, err error) { h.Unread = cmp.Or(h.Unread, err) },
 		Open: func(ctx context.Context, snap catalog.Snapshot) (past.Data, error) {
@@ -170,7 +171,7 @@ func (v Vault) Restore(ctx context.Context, r Restoring) (restore.Verdict, error
 		return restore.Failed, err
 	}
 	if r.Bucket == "" {
-		snap, err := s.Catalog.Resolve(ctx, r.Snapshot, catalog.Filter{})
+		snap, err := s.Catalog.Resolve(ctx, r.Snapshot, catalog.Filter{Holds: r.Path})
 		if err != nil {
 			return restore.Failed, err
 		}

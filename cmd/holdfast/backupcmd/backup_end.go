@@ -3,6 +3,7 @@ package backupcmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"holdfast/app/backup"
 	"holdfast/app/messages"
@@ -17,7 +18,9 @@ import (
 // tellSources says what a backup, or its dry run, has found wrong with its sources. The error is about the unread ones.
 func tellSources(a *cli.App, r backuprun.Result, ifEmpty string) error {
 	for _, p := range r.Snapshot.Emptied {
-		if !isUnread(p, r.Unread) || len(r.Notes.Stalled) == 0 {
+		if slices.Contains(r.Unmounted, string(p)) {
+			a.WarnAs(messages.WarnEmpty, "the disk of %s is not mounted, and most of its files are gone", cli.FileName(p))
+		} else if !isUnread(p, r.Unread) || len(r.Notes.Stalled) == 0 {
 			a.WarnAs(messages.WarnEmpty, "%s held files in the last snapshot and holds none now", cli.FileName(p))
 		}
 	}

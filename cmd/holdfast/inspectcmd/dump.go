@@ -80,6 +80,9 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 	if err != nil {
 		return err
 	}
+	if err := v.refuseFlawed(ctx, ref, at); err != nil {
+		return err
+	}
 	n, err := snapshot.Find(ctx, v, v.Snapshot.Info.Root, at)
 	if err != nil {
 		return snaps.NotInside(err, v.Snapshot)
@@ -101,9 +104,6 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 	}
 	if err := f.output(a, n.Size, write); err != nil {
 		return err
-	}
-	if ref == catalog.Latest && v.Snapshot.Lacks(at) {
-		return restorecmd.Lacking()
 	}
 	return v.end()
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/view/past"
 )
@@ -113,6 +114,7 @@ func (q *inquiry) find(ctx context.Context, f findFlags) error {
 	if err != nil {
 		return err
 	}
+	q.examiner().Mark(ctx, snaps)
 	if !f.reverse {
 		slices.Reverse(snaps)
 	}
@@ -128,6 +130,7 @@ func (q *inquiry) find(ctx context.Context, f findFlags) error {
 	case q.JSON:
 		q.Emit(findSummaryMessage{Hits: p.total, Snapshots: len(snaps), Complete: q.isComplete(), Unmatched: f.query.Names.Unmatched()})
 	}
+	p.warnOfFlaws(ctx, q.examiner())
 	for _, pattern := range f.query.Names.Unmatched() {
 		q.Warn("the pattern %s matched nothing", pattern)
 	}
@@ -138,8 +141,9 @@ func (q *inquiry) find(ctx context.Context, f findFlags) error {
 // matchMessage is printed by find for each match.
 type matchMessage struct {
 	placedEntry
-	Snapshot     string   `json:"snapshot"`
-	SnapshotTime cli.Time `json:"snapshot_time,omitzero"`
+	Snapshot     string             `json:"snapshot"`
+	SnapshotTime cli.Time           `json:"snapshot_time,omitzero"`
+	Flaws        []catalog.FlawKind `json:"flaws,omitempty"` // of the snapshot at this path: loss, missing_disk or torn_database
 }
 
 func (matchMessage) MessageType() string { return "match" }
@@ -161,6 +165,7 @@ type matchPrinter struct {
 	array               bool
 	in                  *catalog.Snapshot
 	hits, total, groups int
+	flawed              []flawedMatch // the first of each snapshot
 }
 
 func (p *matchPrinter) print(s *catalog.Snapshot, m past.Match) {
@@ -177,11 +182,12 @@ func (p *matchPrinter) print(s *catalog.Snapshot, m past.Match) {
 		p.in, p.hits, p.groups = s, 0, p.groups+1
 	}
 	p.hits, p.total = p.hits+1, p.total+1
+	flaws := p.noteFlaws(s, m.Path)
 	switch {
 	case p.array:
 		p.EmitElement(placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)})
 	case p.JSON:
-		p.Emit(matchMessage{placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)}, s.ID(), cli.Time(s.When())})
+		p.Emit(matchMessage{placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)}, s.ID(), cli.Time(s.When()), catalog.KindsOf(flaws)})
 	default:
 		p.Printf("%s  ", snaps.TimeText(p.App, s.When()))
 		printEntry(p.App, s.ID()[:8]+":"+m.Path, m.Node, p.style)
@@ -190,4 +196,30 @@ func (p *matchPrinter) print(s *catalog.Snapshot, m past.Match) {
 
 func (p *matchPrinter) endGroup(next string) {
 	p.Printf(`],"hits":%d,"snapshot":%q}`+next, p.hits, p.in.ID())
+}
+
+// flawedMatch is a match in a place that has a flaw.
+type flawedMatch struct {
+	in   *catalog.Snapshot
+	flaw catalog.Flaw
+}
+
+func (p *matchPrinter) noteFlaws(s *catalog.Snapshot, path string) []catalog.Flaw {
+	flaws := s.Flaws(path, restorer.Options{})
+	isNoted := len(p.flawed) > 0 && p.flawed[len(p.flawed)-1].in == s
+	if len(flaws) > 0 && !isNoted {
+		p.flawed = append(p.flawed, flawedMatch{s, flaws[0]})
+	}
+	return flaws
+}
+
+// warnOfFlaws leaves the lines of the matches as they are, since each ends with a name that scripts read.
+func (p *matchPrinter) warnOfFlaws(ctx context.Context, e catalog.Examiner) {
+	const most = 5
+	for _, m := range p.flawed[:min(len(p.flawed), most)] {
+		p.Warn("%s", e.Explain(ctx, *m.in, m.flaw))
+	}
+	if more := len(p.flawed) - most; more > 0 {
+		p.Warn("matches in %s have such flaws too; holdfast snapshots marks them", prose.Plural(more, "more snapshot"))
+	}
 }

@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica/poll"
 	"holdfast/vault/view/past"
@@ -58,8 +59,9 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 			}
 			return inquire(c.Context(), a, func(q *inquiry) error {
 				all, err := q.versions(c.Context(), at, f)
+				examiner := q.examiner()
 				for _, v := range all {
-					printVersion(a, v)
+					printVersion(a, v, catalog.KindsOf(examiner.Flaws(c.Context(), *v.Last, v.Path, restorer.Options{})))
 				}
 				if err == nil {
 					a.Say("to get a version back, add --restore NUMBER --target DIR")
@@ -156,15 +158,17 @@ type versionMessage struct {
 	LastSeen      cli.Time `json:"last_seen,omitzero"`
 	Device        string   `json:"device"`
 	Hostname      string   `json:"hostname"`
+
+	Flaws []catalog.FlawKind `json:"flaws,omitempty"` // of that snapshot at this path: loss, missing_disk or torn_database
 }
 
 func (versionMessage) MessageType() string { return "version" }
 
-func printVersion(a *cli.App, v *past.Version) {
+func printVersion(a *cli.App, v *past.Version, flaws []catalog.FlawKind) {
 	if a.JSON {
 		m := versionMessage{
 			Path: cli.PathOf(v.Path), Version: v.Number, Deleted: v.Node == nil, Snapshots: v.Snapshots, Device: v.Last.Device, Hostname: v.Last.Info.Host,
-			FirstSnapshot: v.First.ID(), FirstSeen: cli.Time(v.First.When()), Snapshot: v.Last.ID(), LastSeen: cli.Time(v.Last.When()),
+			FirstSnapshot: v.First.ID(), FirstSeen: cli.Time(v.First.When()), Snapshot: v.Last.ID(), LastSeen: cli.Time(v.Last.When()), Flaws: flaws,
 		}
 		if v.Node != nil {
 			m.entry = new(entryOf(a, v.Node))
@@ -182,5 +186,5 @@ func printVersion(a *cli.App, v *past.Version) {
 	if v.Last.Device != whose { // a device can give its snapshots any host
 		whose += ", device " + v.Last.Device
 	}
-	a.Printf("%3s  %s  %.8s  %9s  in %s of %s\n", number, snaps.TimeText(a, v.First.When()), v.Last.ID(), what, prose.Plural(v.Snapshots, "snapshot"), whose)
+	a.Printf("%3s  %s  %.8s  %9s  in %s of %s%s\n", number, snaps.TimeText(a, v.First.When()), v.Last.ID(), what, prose.Plural(v.Snapshots, "snapshot"), whose, snaps.FlawMarks(flaws))
 }

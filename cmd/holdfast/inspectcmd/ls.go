@@ -125,12 +125,12 @@ func (f lsFlags) view(ctx context.Context, a *cli.App, found Found, ref, sub str
 		return view(ctx, a, ref, sub, f.filter, f.bucket)
 	}
 	f.filter.Holds = sub
-	snap, err := found.Resolve(ref, f.filter)
+	snap, err := found.Resolve(ctx, ref, f.filter)
 	if err != nil {
 		return opened{}, nil, err
 	}
 	data := found.Open(ctx, snap, sub)
-	return opened{data, snap}, data.Close, nil
+	return opened{data, snap, found.Examiner()}, data.Close, nil
 }
 
 // walk passes what is at a path below base to add, without base in its names.

@@ -126,9 +126,16 @@ func (q *inquiry) incomplete() error {
 	return exit.WithHint(err, exit.Explain(q.failure).Exit, "holdfast check looks for the cause; holdfast restore SNAP:PATH --target DIR still restores what can be read")
 }
 
+func (q *inquiry) examiner() catalog.Examiner {
+	if q.found != nil {
+		return q.found.Examiner()
+	}
+	return q.session.Catalog.Examiner()
+}
+
 func (q *inquiry) resolve(ctx context.Context, ref string, f catalog.Filter) (catalog.Snapshot, error) {
 	if q.found != nil {
-		return q.found.Resolve(ref, f)
+		return q.found.Resolve(ctx, ref, f)
 	}
 	return snaps.ToRead(ctx, q.session, ref, "/", f)
 }

@@ -23,9 +23,11 @@ type Remains interface {
 // Found is the snapshots of a copy or of disks.
 type Found interface {
 	// Resolve finds a snapshot by its ID, or the latest one that matches.
-	Resolve(ref string, f catalog.Filter) (catalog.Snapshot, error)
+	Resolve(ctx context.Context, ref string, f catalog.Filter) (catalog.Snapshot, error)
 	// Candidates returns the snapshots that match, and the closed ones that may.
 	Candidates(f catalog.Filter) []catalog.Snapshot
+	// Examiner judges these snapshots.
+	Examiner() catalog.Examiner
 	// HasDoubt reports whether Resolve or Candidates may have missed snapshots. Remains.Read then fails at its end.
 	HasDoubt() bool
 	// Open opens a snapshot for reading what is at a path.

@@ -17,7 +17,8 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 		Use: "snapshots [SNAP...]", Short: "list the snapshots in the vault", GroupID: cli.GroupMerchant,
 		Long: "Lists the snapshots, oldest first. \"partial\" marks a backup's checkpoint, which holds the\n" +
 			"files finished up to that point. \"closed\" marks a snapshot that this machine cannot open, with\n" +
-			"the reason. A closed snapshot does not affect the others, and holdfast forget can delete it.",
+			"the reason. A closed snapshot does not affect the others, and holdfast forget can delete it.\n" +
+			"\"after-loss\", \"emptied\" and \"torn\" mark an open sudden loss, a missing disk, and a database that may be torn.",
 		Example: "  holdfast snapshots\n  holdfast snapshots --host web-01 --tag nightly",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := list.read(); err != nil {
@@ -38,6 +39,7 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 				return announce.TellNewsDespite(c.Context(), a, s, "", err)
 			}
 			all = list.newest(all)
+			s.Catalog.Examiner().Mark(c.Context(), all)
 			printSnapshotList(a, all, list)
 			snaps.TellUnmatchedFilter(c.Context(), s, f, a.Say)
 			a.Say("%s%s", prose.Plural(len(all), "snapshot"), a.ErrWords("; "+a.NewestFound(st), a.PlainlyNewest(st)))

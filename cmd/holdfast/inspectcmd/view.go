@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/restorecmd"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -17,6 +18,7 @@ var errStale = errors.New("the bucket may have objects that could not be found")
 type opened struct {
 	snapshot.Source
 	Snapshot catalog.Snapshot
+	examiner catalog.Examiner // zero for a bucket
 }
 
 // end returns the error of a command that has read all that it wanted.
@@ -25,6 +27,18 @@ func (v opened) end() error {
 		return snaps.StaleBucket(errStale)
 	}
 	return nil
+}
+
+// refuseFlawed returns the end of a command that would hand out a flaw of the latest snapshot.
+func (v opened) refuseFlawed(ctx context.Context, ref, path string) error {
+	if ref != catalog.Latest {
+		return nil
+	}
+	flaws := v.examiner.Flaws(ctx, v.Snapshot, path, restorer.Options{})
+	if len(flaws) == 0 {
+		return nil
+	}
+	return restorecmd.Refused(ctx, v.examiner, v.Snapshot, flaws[0])
 }
 
 // view opens a snapshot for reading what is at sub, or else the bucket. The function that it returns closes everything.
@@ -39,7 +53,7 @@ func view(ctx context.Context, a *cli.App, ref, sub string, f catalog.Filter, bu
 			s.Close()
 			return opened{}, nil, err
 		}
-		return opened{b.Lend(), b.Snapshot}, func() { b.Close(); s.Close() }, nil
+		return opened{Source: b.Lend(), Snapshot: b.Snapshot}, func() { b.Close(); s.Close() }, nil
 	}
 	snap, err := snaps.ToRead(ctx, s, ref, sub, f)
 	if err == nil && ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(f.Paths) == 0 {
@@ -49,7 +63,7 @@ func view(ctx context.Context, a *cli.App, ref, sub string, f catalog.Filter, bu
 		snaps.TellUnmatchedChoices(ctx, s, f, a.Warn)
 		var v *catalog.View
 		if v, err = s.Catalog.Read(ctx, snap, nil); err == nil {
-			return opened{v, snap}, func() { v.Close(); s.Close() }, nil
+			return opened{v, snap, s.Catalog.Examiner()}, func() { v.Close(); s.Close() }, nil
 		}
 	}
 	s.Close()

@@ -176,7 +176,7 @@ func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub stri
 	if !d.JSON {
 		d.Printf("%s: %s\n", restorecmd.Whose(snap), snaps.SourceText(snap))
 	}
-	d.tellProof(snap)
+	d.tellProof(ctx, snap, sub)
 	var passed atomic.Int64
 	how := offline.Inspection{ReadData: readData, Passed: func(n int64) { passed.Add(n) }}
 	bars := progress.Start(ctx, d.App, []progress.Stage{{Name: "read", Done: passed.Load, Total: func() int64 { return snap.Info.Stats.Bytes }}}, nil)

@@ -247,7 +247,8 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.restoreBucket(ctx, t, f) })
 	}
 	src := d.restoreSource()
-	src.Opened, src.Typed = d.tellProof, f.snapshot
+	src.Opened = func(snap catalog.Snapshot) { d.tellProof(ctx, snap, "/") }
+	src.Typed = f.snapshot
 	src.Machines = sync.OnceValue(func() []settings.Machine { return settings.OfDisks(d.Vault) })
 	var incomplete []catalog.Snapshot
 	src.Lacking = func(snap catalog.Snapshot) { incomplete = append(incomplete, snap) }
@@ -272,7 +273,7 @@ func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
 		src.Home = h
 	}
 	src.Check, src.Keys, src.Fetch = d.CheckChunk, d.ChunkKeys(), d.fetch
-	src.Losses, src.Snapshots = d.lossesFollowed, d.standingSnapshots
+	src.Losses, src.Snapshots = d.Examiner().Losses, d.standingSnapshots
 	src.Read = func(_ context.Context, snap catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
 		if d.isSmall {
 			return d.Seek(snap, count), nil
@@ -300,7 +301,7 @@ func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, a
 	if !r.JSON {
 		r.Printf("%s\n", restorecmd.Whose(snap))
 	}
-	d.tellProof(snap)
+	d.tellProof(ctx, snap, sub)
 	ref, _ := snaps.SplitRef(arg)
 	if ref == catalog.Latest {
 		for _, doubt := range d.doubtsOfLatest(snap, catalog.Filter{Holds: sub}) {

@@ -3,23 +3,35 @@ package recovercmd
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"holdfast/recovery/offline"
 	"holdfast/vault/catalog"
 )
 
-// lossesFollowed is catalog.LossesFollowed for disks.
-func (d *deadDisks) lossesFollowed(_ context.Context, snap catalog.Snapshot) []catalog.Loss {
-	var all []catalog.Snapshot
-	for _, s := range d.Listed() {
-		if !s.Revoked && !s.Abandoned && !s.Released {
-			all = append(all, s.Snapshot)
+// Examiner implements inspectcmd.Found.
+func (d *deadDisks) Examiner() catalog.Examiner {
+	inUse := sync.OnceValue(func() (all []catalog.Snapshot) { // none, unless one of them lists a loss
+		for _, s := range d.Listed() {
+			if !s.Revoked && !s.Abandoned && !s.Released {
+				all = append(all, s.Snapshot)
+			}
 		}
+		if !slices.ContainsFunc(all, func(s catalog.Snapshot) bool { return len(s.Info.Losses) > 0 }) {
+			return nil
+		}
+		return catalog.InOrder(all)
+	})
+	return catalog.Examiner{
+		Losses: func(_ context.Context, snap catalog.Snapshot) []catalog.Loss {
+			return snap.LossesAmong(inUse(), d.lossesBefore)
+		},
+		List: func(ctx context.Context) []catalog.Snapshot { return catalog.InOrder(d.standingSnapshots(ctx)) },
+		Read: func(_ context.Context, snap catalog.Snapshot) (catalog.Data, error) { return d.Seek(snap, nil), nil },
 	}
-	return snap.LossesAmong(catalog.InOrder(all), d.lossesBefore)
 }
 
-// lossesBefore is catalog.LossesBefore for disks.
+// lossesBefore returns the losses that a snapshot lists, and that were not accepted.
 func (d *deadDisks) lossesBefore(snap catalog.Snapshot) (open []catalog.Loss) {
 	if len(snap.Info.Losses) == 0 {
 		return nil
@@ -36,20 +48,6 @@ func (d *deadDisks) lossesBefore(snap catalog.Snapshot) (open []catalog.Loss) {
 		open = append(open, one)
 	}
 	return open
-}
-
-// tellLoss warns of a snapshot that follows a sudden loss, and names the last one before that.
-func (d *deadDisks) tellLoss(snap catalog.Snapshot) {
-	open := d.lossesBefore(snap)
-	if len(open) == 0 || open[0].Emptied {
-		return
-	}
-	const warning = "snapshot %.8s was made after a sudden loss of data"
-	if last := open[0].Last; last.Open {
-		d.Warn(warning+"; the last one before that is %.8s", snap.ID(), last.ID())
-	} else {
-		d.Warn(warning+"; for earlier ones, see --list", snap.ID())
-	}
 }
 
 // using applies --use-snapshot.

@@ -103,18 +103,18 @@ func doubt(s offline.Snapshot, choice prose.Terms) string {
 	return ""
 }
 
-func (d *deadDisks) tellProof(snap catalog.Snapshot) {
+// tellProof warns of what is doubtful about a snapshot, and of its flaws at a path.
+func (d *deadDisks) tellProof(ctx context.Context, snap catalog.Snapshot, path string) {
 	if text := doubt(d.Describe(snap), d.ErrTerms); text != "" {
 		d.Warn("snapshot %.8s %s; its files are verified as usual", snap.ID(), text)
 	}
-	if text := snap.EmptiedText(); text != "" {
-		d.Warn("%s; earlier ones do: see --list", text)
-	}
-	d.tellLoss(snap)
+	d.Examiner().Warn(ctx, snap, snap.SpellBySources(path), d.Warn)
 }
 
 func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
+	examiner := d.Examiner()
 	for _, s := range d.Listed() {
+		s.Snapshot = examiner.Marked(ctx, s.Snapshot)
 		if !d.JSON {
 			snaps.PrintSnapshot(d.App, s.Snapshot)
 			for _, text := range []string{doubt(s, d.OutTerms), d.uploadOf(s)} {

@@ -1,6 +1,7 @@
 package recovercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -31,6 +32,7 @@ type plan struct {
 	dumps              []source            // the newest first
 	machines           []settings.Machine  // also those that were replaced
 	steps              []messages.NextStep // that come before setup
+	flawed             []restore.Flawed    // what is not put back
 }
 
 const restoredFiles = "the restored files"
@@ -112,6 +114,11 @@ func (p *plan) finish(ctx context.Context, err error, machines func() []settings
 		}
 	}
 	p.findLoads()
+	if flawed, is := errors.AsType[*restorecmd.FlawedError](err); is && flawed.RestIsWhole {
+		p.flawed = flawed.Flawed
+		failed := p.putBack(ctx)
+		return cmp.Or(err, failed)
+	}
 	if err != nil {
 		p.keepAll()
 		return err

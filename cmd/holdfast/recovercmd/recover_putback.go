@@ -84,6 +84,12 @@ func (p *plan) rules() putback.Rules {
 			r.Own = append(r.Own, cli.Absolute(own))
 		}
 	}
+	r.Held = map[string]error{}
+	for _, f := range p.flawed {
+		for _, place := range f.Places {
+			r.Held[cli.Absolute(place)] = errors.New(f.Text(f.Snapshot))
+		}
+	}
 	for _, d := range p.dumps {
 		r.PostgreSQL, r.MySQL = r.PostgreSQL || d.product != settings.MySQL, r.MySQL || d.product != settings.PostgreSQL
 	}
@@ -174,7 +180,7 @@ func (p *plan) putBack(ctx context.Context) (failed error) {
 			continue
 		}
 		if !s.chosen {
-			if why := cmp.Or(rules.Check(s.old), p.doubt(s)); why == nil {
+			if why := cmp.Or(rules.Check(s.old), rules.WhyHeld(cli.Absolute(s.restored)), p.doubt(s)); why == nil {
 				open = append(open, s.restored)
 			} else if staying < maxOffered {
 				staying++

@@ -106,14 +106,14 @@ func (r *Remains) vault() []string {
 }
 
 // Resolve implements inspectcmd.Found.
-func (d *deadDisks) Resolve(ref string, f catalog.Filter) (catalog.Snapshot, error) {
+func (d *deadDisks) Resolve(ctx context.Context, ref string, f catalog.Filter) (catalog.Snapshot, error) {
 	d.warnOfTags(f)
 	ref = typed.Ref(ref)
 	snap, err := d.resolve(ref, f)
 	if err != nil {
 		return snap, err
 	}
-	d.tellProof(snap)
+	d.tellProof(ctx, snap, cmp.Or(f.Holds, "/"))
 	if ref != catalog.Latest {
 		return snap, nil
 	}

@@ -221,10 +221,7 @@ func RestoreIn(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standi
 		return err
 	}
 	src := RestoreSource{Source: restore.FromCatalog(s.Catalog), network: s, standing: st}
-	src.Opened = func(snap catalog.Snapshot) {
-		s.Catalog.WarnEmptied(snap)
-		s.Catalog.WarnLoss(ctx, snap)
-	}
+	src.Opened = func(snap catalog.Snapshot) { s.Catalog.WarnFlaws(ctx, snap, "/") }
 	src.Machines = func() []settings.Machine {
 		all, _ := settings.Read(ctx, s.Catalog, f.filter.At) // they only mark a replaced machine
 		return all

@@ -16,15 +16,9 @@ import (
 var (
 	errNotRestored = errors.New("some files could not be restored; they are listed above")
 	errRenamed     = errors.New("everything was restored, some of it under other names; they are listed above")
-	errLacks       = errors.New("restored, but a source was empty when the latest snapshot was made; earlier snapshots have its files")
 	errSkipped     = errors.New("restored, but without the files of some snapshots")
 	errUnset       = errors.New("all data was restored, but not every owner, mode, time or attribute; see above")
 )
-
-// Lacking is the end of what was done whole with a snapshot that is not.
-func Lacking() error {
-	return exit.WithHint(errLacks, exit.Unread, "holdfast snapshots lists the earlier ones; name one by its ID")
-}
 
 // exitOf words the verdict, with its exit code and the next step.
 func (r *Restoring) exitOf(out restore.Outcome) error {
@@ -50,8 +44,8 @@ func (r *Restoring) exitOf(out restore.Outcome) error {
 		return errAfterLoss()
 	case restore.Skipped:
 		return exit.WithHint(errSkipped, exit.Unread, "the warnings name the snapshots and the next step; --host, --path or --tag leave them out")
-	case restore.Emptied:
-		return Lacking()
+	case restore.HasFlaw:
+		return errFlawed(out)
 	case restore.Stale:
 		return snaps.StaleBucket(errStale)
 	case restore.Renamed:

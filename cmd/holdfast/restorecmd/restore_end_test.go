@@ -27,7 +27,8 @@ func TestExitOfEveryVerdict(t *testing.T) {
 		{restore.Outcome{Kept: map[string]string{"a": "a"}}, exit.Unread, nil},
 		{restore.Outcome{Losses: make([]catalog.Loss, 1), Failed: 1}, exit.Unread, ErrAfterLoss},
 		{restore.Outcome{Skipped: true}, exit.Unread, errSkipped},
-		{restore.Outcome{Emptied: true}, exit.Unread, errLacks},
+		{restore.Outcome{Flawed: []restore.Flawed{{Flaw: catalog.Flaw{Kind: catalog.MissingDisk}}}}, exit.Unread, errLacks},
+		{restore.Outcome{Flawed: []restore.Flawed{{Flaw: catalog.Flaw{Kind: catalog.TornDatabase}}}}, exit.Unread, errTorn},
 		{restore.Outcome{Renamed: 1}, exit.Unread, errRenamed},
 		{restore.Outcome{Unset: 1}, exit.Unread, errUnset},
 	} {

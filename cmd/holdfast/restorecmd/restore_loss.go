@@ -110,7 +110,7 @@ func (f *RestoreFlags) Using(ctx context.Context, a *cli.App, src restore.Source
 	if err != nil {
 		return hosts, exit.WithHint(fmt.Errorf("--use-snapshot: %w", err), exit.Usage, "name another one; holdfast snapshots lists them")
 	}
-	for _, added := range restore.AddedSince(hosts, chosen) {
+	for _, added := range catalog.AddedSince(hosts, chosen) {
 		a.WarnAs(messages.WarnNotRestored, "left out: %s, which only a later snapshot has whole; to get it, name that snapshot as %.8s:%s",
 			cli.FileName(added.Path), added.Snapshot.ID(), cli.FileName(added.Path))
 	}

@@ -74,6 +74,7 @@ func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restori
 		TellUnread(a, e.Snapshot, e.Path, e.Options)
 	}
 	r.tellKept(out)
+	r.tellHeldBack(out)
 	if out.Decides(err) {
 		err = r.exitOf(out)
 	}

@@ -1,11 +1,13 @@
 package snaps
 
 import (
+	"cmp"
 	"encoding/hex"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/snapshot"
+	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
 
@@ -58,6 +60,13 @@ type Opened struct {
 	Objects        []string `json:"objects,omitempty"`
 	Carried        *Carried `json:"carried,omitempty"`
 	Summary        Summary  `json:"summary"`
+	Flaws          []Flaw   `json:"flaws,omitempty"` // what is known against it; only listings know of losses
+}
+
+// Flaw is one thing that is known against a snapshot.
+type Flaw struct {
+	Kind catalog.FlawKind `json:"kind"` // loss, missing_disk or torn_database
+	cli.Path
 }
 
 // Carried says where a copied, imported, rewritten or compacted snapshot comes from.
@@ -128,6 +137,9 @@ func opened(s catalog.Snapshot) *Opened {
 	}
 	o.Paths, o.PathsBase64 = cli.PathsOf(info.Paths)
 	o.Emptied, o.EmptiedBase64 = cli.PathsOf(info.Emptied)
+	for _, f := range s.Flaws("/", restorer.Options{}) {
+		o.Flaws = append(o.Flaws, Flaw{f.Kind, cli.PathOf(cmp.Or(f.Path, "/"))})
+	}
 	if info.Omitted != nil {
 		o.Excludes, o.ExcludesBase64 = cli.PathsOf(info.Omitted.Exclude)
 	}

@@ -32,9 +32,7 @@ func PrintSnapshot(a *cli.App, s catalog.Snapshot) {
 	if s.Info.Partial {
 		mark = "  partial"
 	}
-	if len(s.Info.Emptied) > 0 {
-		mark = "  emptied"
-	}
+	mark += FlawMarks(s.FlawKinds("/"))
 	if c := s.Info.Carried; c != nil {
 		mark += fmt.Sprintf("  %.12s of %.8s", c.Why, c.From)
 	}
@@ -43,4 +41,19 @@ func PrintSnapshot(a *cli.App, s catalog.Snapshot) {
 		device = a.OutWords("  device ", "  machine ") + s.Device
 	}
 	a.Printf("%s  %s  %-12s  %9s  %s%s%s%s\n", s.ID()[:8], TimeText(a, s.When()), s.Info.Host, prose.FormatSize(s.Info.Stats.Bytes), strings.Join(s.Names(), " "), device, tags, mark)
+}
+
+// FlawMarks returns the words that end a line about a flawed snapshot.
+func FlawMarks(kinds []catalog.FlawKind) (marks string) {
+	for _, kind := range kinds {
+		switch kind {
+		case catalog.AfterLoss:
+			marks += "  after-loss"
+		case catalog.MissingDisk:
+			marks += "  emptied"
+		case catalog.TornDatabase:
+			marks += "  torn"
+		}
+	}
+	return marks
 }

@@ -39,3 +39,6 @@ func (v View) PathsIn(other View, path string) (paths []string) {
 	}
 	return paths
 }
+
+// PointOf returns the mount point at or above an absolute path without links, or "".
+func (v View) PointOf(path string) string { return v.mounts.holding(path).point }

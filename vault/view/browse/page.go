@@ -121,7 +121,7 @@ func notesOn(s *catalog.Snapshot) (notes []string) {
 	if n := s.Info.Stats.Unread; n > 0 {
 		notes = append(notes, fmt.Sprintf("The backup could not read %d of its files and folders completely.", n))
 	}
-	if text := s.EmptiedText(); text != "" {
+	for _, text := range s.FlawTexts() {
 		notes = append(notes, brief(text))
 	}
 	return notes

@@ -149,7 +149,7 @@ func (t *Tree) warnIncomplete(s catalog.Snapshot) {
 	if n := s.Info.Stats.Unread; n > 0 {
 		t.cfg.Warn(fmt.Sprintf("snapshot %.8s is incomplete: its backup could not read %d of the items completely%s", s.ID(), n, next))
 	}
-	if text := s.EmptiedText(); text != "" {
+	for _, text := range s.FlawTexts() {
 		t.cfg.Warn(text + next)
 	}
 }

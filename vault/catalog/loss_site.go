@@ -1,4 +1,4 @@
-package restore
+package catalog
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"holdfast/snapshot"
-	"holdfast/vault/catalog"
 	"holdfast/vault/handover"
 )
 
@@ -21,7 +20,7 @@ type lossSite struct {
 }
 
 // sitesOf returns the sites of a loss in a restore of one path of its Newest.
-func sitesOf(l catalog.Loss, path string) (sites []lossSite) {
+func sitesOf(l Loss, path string) (sites []lossSite) {
 	lister := *cmp.Or(l.Elsewhere, &l.Newest)
 	sources := pathsOf(lister)
 	if len(l.Path) > 0 {
@@ -46,14 +45,17 @@ func sitesOf(l catalog.Loss, path string) (sites []lossSite) {
 	return sites
 }
 
+// IsInPaths reports whether Newest has backed up a part of the loss's source.
+func (l Loss) IsInPaths() bool { return len(sitesOf(l, "/")) > 0 }
+
 // pathIn returns where a snapshot has the site. After a recovery, a folder may have come back in another place.
-func (s lossSite) pathIn(snap catalog.Snapshot) string {
+func (s lossSite) pathIn(snap Snapshot) string {
 	former := handover.FormerPlace(s.given, s.all, pathsOf(snap))
 	return inSnapshot(cmp.Or(former, s.given)) + s.below
 }
 
 // formerPathOf returns where the snapshot before a loss has a restored path in the site's folder; empty if that is the same.
-func (s lossSite) formerPathOf(path string, l catalog.Loss) string {
+func (s lossSite) formerPathOf(path string, l Loss) string {
 	former := handover.FormerPlace(s.given, s.all, pathsOf(l.Last))
 	rest, isInside := strings.CutPrefix(inSnapshot(path), inSnapshot(s.given))
 	if former == "" || !isInside {
@@ -63,11 +65,11 @@ func (s lossSite) formerPathOf(path string, l catalog.Loss) string {
 }
 
 // pathsOf returns the paths of a backup. One that names none stands for everything.
-func pathsOf(snap catalog.Snapshot) []string {
+func pathsOf(snap Snapshot) []string {
 	if len(snap.Info.Paths) == 0 {
 		return []string{"/"}
 	}
-	return catalog.Texts(snap.Info.Paths)
+	return Texts(snap.Info.Paths)
 }
 
 func inSnapshot(path string) string { return strings.TrimSuffix(snapshot.PathIn(path), "/") }
@@ -82,20 +84,20 @@ func narrower(a, b string) (_ string, overlap bool) {
 
 // Added is a path that a backup has gained after the snapshot that takes its place.
 type Added struct {
-	Snapshot catalog.Snapshot
+	Snapshot Snapshot
 	Path     string // in the snapshot
 }
 
-// AddedSince returns the paths of the newest snapshots that none has of those which Source.Using has chosen.
-func AddedSince(newest, chosen catalog.AllHosts) (added []Added) {
+// AddedSince returns the paths of the newest snapshots that none has of those which a restore has chosen.
+func AddedSince(newest, chosen AllHosts) (added []Added) {
 	for _, snap := range newest.Snapshots() {
-		isChosen := func(other catalog.Snapshot) bool { return other.Link.CID == snap.Link.CID }
+		isChosen := func(other Snapshot) bool { return other.Link.CID == snap.Link.CID }
 		if slices.ContainsFunc(chosen.Snapshots(), isChosen) {
 			continue
 		}
 		all := pathsOf(snap)
 		for _, given := range all {
-			standsIn := func(other catalog.Snapshot) bool {
+			standsIn := func(other Snapshot) bool {
 				return chosen.IsNamed(other) && lossSite{given: given, all: all}.isBackedUpBy(other)
 			}
 			if !slices.ContainsFunc(chosen.Snapshots(), standsIn) {
@@ -106,7 +108,7 @@ func AddedSince(newest, chosen catalog.AllHosts) (added []Added) {
 	return added
 }
 
-func (s lossSite) isBackedUpBy(snap catalog.Snapshot) bool {
+func (s lossSite) isBackedUpBy(snap Snapshot) bool {
 	at := s.pathIn(snap)
 	return slices.ContainsFunc(pathsOf(snap), func(given string) bool { return strings.HasPrefix(at+"/", inSnapshot(given)+"/") })
 }
