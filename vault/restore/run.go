@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/system/inuse"
-	"holdfast/internal/visible"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filetarget"
@@ -166,7 +166,8 @@ func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, la
 // spell returns a typed path as the snapshot has it, before any guard looks at it. If the snapshot cannot be
 // opened, the pass reports that.
 func (r *Run) spell(ctx context.Context, snap catalog.Snapshot, path string) (string, error) {
-	if path == "/" || visible.Unmistakable(path) && !snap.Info.FromWindows() {
+	isSource := slices.ContainsFunc(snap.Info.Paths, func(p []byte) bool { return string(p) == path })
+	if path == "/" || isSource {
 		return path, nil
 	}
 	data, err := r.src.Read(ctx, snap, &object.Counters{})
