@@ -222,3 +222,14 @@ func TestALossEndsWhenAllOfItIsReadBack(t *testing.T) {
 		})
 	}
 }
+
+func TestAFailingDiskIsNotCalledFull(t *testing.T) {
+	c := condition{Status: well()}
+	c.OwnStore, c.Trouble = true, table.ErrFull
+	c.store = situation.Store{Alone: true, Folders: []situation.Folder{{Path: "/mnt/b", Fault: situation.Failing, Why: "input/output error"}}}
+	one := c.full()
+	said := fmt.Sprint(one.Subject, "; ", one.Next, "; ", c.next())
+	if !strings.Contains(said, "/mnt/b cannot be used") || strings.Contains(said, "delete") || strings.Contains(said, "no space") {
+		t.Error(said)
+	}
+}

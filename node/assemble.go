@@ -69,7 +69,7 @@ func (n *Node) assemble() {
 		Operator: n.operatorOf, Source: n.host.Source, Peers: n.host.Known, Policy: n.policy, Takeover: n.takeover,
 		OnBehindIn: func(vault ident.CID) { n.puller.HurryVault(vault) }, OnDamaged: func(vault ident.CID) { n.puller.Damaged(vault) },
 		OnCharter: func(vault ident.CID) { n.auditing.Hurry(vault) }, OnNews: n.onNews, Now: n.now, Meters: n.meters, Log: n.log,
-		OnDiskError: n.noteLedgerError,
+		OnDiskError: n.noteDiskError,
 	}
 	n.rereads = upkeep.NewRereader(upkeep.RereaderConfig{
 		Reads: upkeep.NewReadLog(upkeep.RepairRulesOf(n.config).After, n.now), Volume: n.volume, Node: n.keys.Cert.Node, Holder: n.reader, Log: n.log,
@@ -90,6 +90,7 @@ func (n *Node) assemble() {
 		CheckDevices: n.revoked.Check,
 		OnClosed:     n.logs.Closed,
 		OnDiskError:  n.probeNow,
+		OnWriteError: n.noteDiskError,
 	}
 	n.holders = shardrpc.NewClient(net, shardrpc.Limits{Background: true})
 	n.mender = upkeep.NewMender(upkeep.MenderConfig{Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Log: n.log, Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {

@@ -8,28 +8,28 @@ import (
 )
 
 // This file holds what a node knows against its main disk. A probe writes one small file, so it misses a disk that
-// fails only under the ledgers.
+// fails only in places, such as under the ledgers.
 
-// ledgerErrorLasts is how long one error of the ledgers counts against their disk.
-const ledgerErrorLasts = time.Minute
+// diskErrorLasts is how long one error counts against the disk.
+const diskErrorLasts = time.Minute
 
 type datedError struct {
 	err error
 	at  time.Time
 }
 
-// noteLedgerError lets the node's program know of an error before the client that has met it asks for the cause.
-func (n *Node) noteLedgerError(ctx context.Context, err error) {
-	isKnown := n.recentLedgerError() != nil
-	n.ledgerError.Store(&datedError{err, time.Now()})
+// noteDiskError lets the node's program know of an error before the client that has met it asks for the cause.
+func (n *Node) noteDiskError(ctx context.Context, err error) {
+	isKnown := n.recentDiskError() != nil
+	n.diskError.Store(&datedError{err, time.Now()})
 	if !isKnown {
 		n.probeNow(ctx)
 	}
 }
 
-func (n *Node) recentLedgerError() error {
-	last := n.ledgerError.Load()
-	if last == nil || time.Since(last.at) >= ledgerErrorLasts {
+func (n *Node) recentDiskError() error {
+	last := n.diskError.Load()
+	if last == nil || time.Since(last.at) >= diskErrorLasts {
 		return nil
 	}
 	return last.err
@@ -43,5 +43,5 @@ func (n *Node) diskTrouble() error {
 	if why := n.volume.Paused(); diskfault.Of(why).IsBroken() {
 		return why
 	}
-	return n.recentLedgerError()
+	return n.recentDiskError()
 }

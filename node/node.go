@@ -129,7 +129,7 @@ type Node struct {
 	onNews   func()
 	onProbe  func(fault error)
 
-	ledgerError atomic.Pointer[datedError] // the last error of the disk that the ledgers have met
+	diskError atomic.Pointer[datedError] // the last one that the ledgers or a write have met
 
 	accounts  *diskshare.Accounts
 	examining fan.LongLock

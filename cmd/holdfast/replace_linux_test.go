@@ -21,8 +21,9 @@ var replacements = flag.Int("replacements", 4, "how many replacements of a disk 
 // The states of the disk that is replaced.
 const (
 	oldRefusesWrites = iota // its seats are made anew
-	oldIsGone
-	oldWorks // its seats move
+	oldIsUnplugged          // it is needed, and returns
+	oldIsDead               // the other disk has no fault
+	oldWorks                // its seats move
 	oldStates
 )
 
@@ -59,11 +60,15 @@ func drawReplacement(random *rand.Rand, old int) string {
 
 	// One seat of the disk that stays has a bad spot in its log, or has fallen behind.
 	seat, percent := 1+2*random.IntN(2), 30+random.IntN(60)
-	say("exec sh %s %d %d", []string{"rot.sh", "cut.sh"}[random.IntN(2)], seat, percent)
+	if old != oldIsDead {
+		say("exec sh %s %d %d", []string{"rot.sh", "cut.sh"}[random.IntN(2)], seat, percent)
+	}
 	switch old {
 	case oldRefusesWrites:
 		say("exec sh break.sh")
-	case oldIsGone:
+	case oldIsDead:
+		say("rm b")
+	case oldIsUnplugged:
 		say("mv b away\ncode 21 %s\nstderr 'newest writes'\nstderr accept-loss\n! exists new\nmv away b\nexec holdfast store stop", replace)
 	}
 	say("exec sh kill.sh %d %s", 1+random.IntN(2), replace)

@@ -55,8 +55,9 @@ func (e *edit) reviewCopy(ctx context.Context, c *copier, copies map[string]stri
 	if err := e.review(ctx, g); err != nil {
 		return err
 	}
-	e.tell(fmt.Sprintf("the old disk cannot be read in %s; to have that data rebuilt soon: holdfast check --read-data; keep the disk until that has passed",
-		prose.Plural(len(c.damaged)+len(c.unlisted), "place")))
+	places := prose.Plural(len(c.damaged)+len(c.unlisted), "place")
+	keep := prose.Mark(c.isLastChance, ", so keep it until holdfast status says that all is rebuilt") // a move deletes its original
+	e.tell(fmt.Sprintf("the old disk cannot be read in %s%s; to have the gaps found and mended soon: holdfast check --read-data", places, keep))
 	return nil
 }
 

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -59,6 +62,8 @@ type Server struct {
 
 	// OnDiskError, if not nil, is called before a request is refused for a disk's error that no probe has found yet.
 	OnDiskError func(ctx context.Context)
+	// OnWriteError, if not nil, is called after that if a write has found the main disk broken, and the probe has not.
+	OnWriteError func(ctx context.Context, err error)
 }
 
 var _ shardrpc.Backend = (*Server)(nil)
@@ -287,23 +292,28 @@ func (s *session) look(ctx context.Context, f func(p *volume.Stores) error) erro
 	if s.OnDiskError != nil && isNewDiskError(err) {
 		s.OnDiskError(ctx)
 	}
-	return s.unlessFailing(err)
+	return s.unlessFailing(ctx, err)
 }
 
 // unlessFailing turns a refusal for lack of room into that of an absent volume, if a fault of the disk is its cause.
 //
 // SPEC: A node whose disk takes no writes, and is not full, gives refusal 17 in place of 13.
-func (s *session) unlessFailing(refusal error) error {
+func (s *session) unlessFailing(ctx context.Context, refusal error) error {
 	if !errors.Is(refusal, store.ErrFull) && !errors.Is(refusal, logs.ErrFull) {
 		return refusal
 	}
 	if fault := s.Volume.Fault(); fault != nil {
 		return fmt.Errorf("%w: %w", store.ErrPaused, fault)
 	}
-	if diskfault.Of(refusal).IsBroken() { // a probe writes elsewhere, and may succeed
-		return fmt.Errorf("%w: its disk is failing", store.ErrPaused)
+	if !diskfault.Of(refusal).IsBroken() {
+		return refusal
 	}
-	return refusal
+	failed, hasPath := errors.AsType[*fs.PathError](refusal)
+	// A probe writes elsewhere, and may succeed. The path tells the main disk from another volume's.
+	if s.OnWriteError != nil && hasPath && strings.HasPrefix(failed.Path, s.Volume.Dir+string(filepath.Separator)) {
+		s.OnWriteError(ctx, failed)
+	}
+	return fmt.Errorf("%w: its disk is failing", store.ErrPaused)
 }
 
 func isNewDiskError(err error) bool {
