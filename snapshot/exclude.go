@@ -32,21 +32,22 @@ type Matcher struct {
 	index    atomic.Pointer[patternIndex] // made by the first question
 }
 
+// pattern is small, and mostly shares the bytes of its text: a list may have a million.
 type pattern struct {
-	elements []string
+	text     string
+	path     string       // its elements as they were typed, with one slash between two
+	used     *atomic.Bool // see Unmatched
 	anchored bool
 	negated  bool
 	fold     bool // without regard to case
 	stars    bool // holds **
-	text     string
-	used     *atomic.Bool            // see Unmatched
-	shown    map[string]shownElement // by element, for those that have further readings
+	asShown  bool // some element has further readings
 }
 
 // NewMatcher compiles patterns; those of folded ignore case, and come after the
 // others. The error is an ErrPattern that names the pattern.
 func NewMatcher(exact, folded []string) (*Matcher, error) {
-	m := &Matcher{}
+	m := &Matcher{patterns: make([]pattern, 0, len(exact)+len(folded))}
 	for _, s := range exact {
 		if err := m.add(s, false); err != nil {
 			return nil, err
@@ -74,39 +75,64 @@ func (m *Matcher) indexed() *patternIndex {
 }
 
 func (m *Matcher) add(s string, fold bool) error {
-	p := pattern{fold: fold, text: s, used: new(atomic.Bool)}
-	rest, negated := strings.CutPrefix(s, "!")
-	p.negated = negated
-	p.anchored = strings.HasPrefix(rest, "/")
-	if fold {
-		rest = lower(rest)
+	p, err := parsePattern(s, fold)
+	if err != nil {
+		return err
 	}
-	for text := range strings.SplitSeq(rest, "/") {
-		if text == "" || text == "." {
-			continue
-		}
-		e := caretSets(text)
-		if _, err := path.Match(e, ""); err != nil && strings.Contains(e, "[") {
-			return fmt.Errorf("%w: %q; write [[] for a bracket that is part of a name", ErrPattern, s)
-		} else if err != nil {
-			return fmt.Errorf("%w: %q", ErrPattern, s)
-		}
-		p.readAsShown(e, text)
-		p.elements = append(p.elements, e)
-		p.stars = p.stars || e == "**"
-	}
-	if len(p.elements) == 0 {
-		return fmt.Errorf("%w: %q names nothing", ErrPattern, s)
-	}
-	if p.elements[len(p.elements)-1] == "**" {
-		p.elements = append(p.elements, "*")
-	}
+	p.used = new(atomic.Bool)
 	m.patterns = append(m.patterns, p)
 	return nil
 }
 
+// parsePattern sets all but used.
+func parsePattern(s string, fold bool) (pattern, error) {
+	rest, negated := strings.CutPrefix(s, "!")
+	p := pattern{text: s, fold: fold, negated: negated, anchored: strings.HasPrefix(rest, "/")}
+	if fold {
+		rest = lower(rest)
+	}
+	p.path = withoutEmptyElements(rest)
+	if p.path == "" {
+		return p, fmt.Errorf("%w: %q names nothing", ErrPattern, s)
+	}
+	for e := range strings.SplitSeq(p.path, "/") {
+		if _, err := path.Match(caretSets(e), ""); err != nil && strings.Contains(e, "[") {
+			return p, fmt.Errorf("%w: %q; write [[] for a bracket that is part of a name", ErrPattern, s)
+		} else if err != nil {
+			return p, fmt.Errorf("%w: %q", ErrPattern, s)
+		}
+		p.asShown = p.asShown || isAmbiguous(e)
+		p.stars = p.stars || e == "**"
+	}
+	if p.lastElement() == "**" {
+		p.path += "/*"
+	}
+	return p, nil
+}
+
+// withoutEmptyElements drops the slashes at the ends of a path, doubled ones, and each element that is a dot.
+func withoutEmptyElements(path string) string {
+	isEmpty := func(e string) bool { return e == "" || e == "." }
+	path = strings.Trim(path, "/")
+	for e := range strings.SplitSeq(path, "/") {
+		if isEmpty(e) {
+			return strings.Join(slices.DeleteFunc(strings.Split(path, "/"), isEmpty), "/")
+		}
+	}
+	return path
+}
+
+// elementAt returns the element that begins at an offset of the path.
+func (p *pattern) elementAt(offset int32) string {
+	element, _, _ := strings.Cut(p.path[offset:], "/")
+	return element
+}
+
 // caretSets writes the sets of an element that shells begin with [! as path.Match knows them.
 func caretSets(e string) string {
+	if !strings.Contains(e, "[!") {
+		return e
+	}
 	p := []byte(e)
 	for i, in := 0, false; i < len(p); i++ {
 		switch {
@@ -159,7 +185,9 @@ func (m *Matcher) emptying(folder string) (found []int32) {
 	return found
 }
 
-func (p *pattern) lastElement() string { return p.elements[len(p.elements)-1] }
+func (p *pattern) lastElement() string { return lastElementOf(p.path) }
+
+func lastElementOf(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 
 // EmptiesFromAbove returns a pattern such as /mnt/** that matches a folder and all in it, or "".
 // A bare ** does not count: it is meant for the given folders. Nor does a pattern if a later one that begins
@@ -211,7 +239,7 @@ func (m *Matcher) couldMatchIn(folder string, among ...class) bool {
 // plainEnd returns the end of an element that stands for itself.
 func plainEnd(element string) string { return element[strings.LastIndexAny(element, `*?]\`)+1:] }
 
-// matchElement: a pattern was compiled, so there is no error.
+// matchElement is false for a pattern that is not valid, as a further reading may be.
 func matchElement(pat, name string) bool {
 	// path.Match tries a star at every position, and most names differ at the end.
 	if !strings.HasSuffix(name, plainEnd(pat)) {

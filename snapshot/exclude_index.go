@@ -1,6 +1,8 @@
 package snapshot
 
 import (
+	"cmp"
+	"hash/maphash"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -10,31 +12,57 @@ import (
 	"holdfast/internal/visible"
 )
 
-// This file holds the patterns of a Matcher as a tree of their elements. Patterns that begin alike share their
-// steps, and a name is compared only with the elements whose plain beginning or end it has.
+// This file holds the patterns of a Matcher as a tree of their elements. Patterns that begin alike share a branch,
+// and a name is compared only with the elements whose plain beginning or end it has. A branch runs to where its
+// patterns part or end, so a pattern adds at most two, however many elements it has.
 
-// patternIndex never changes once it is built, but for its two caches: last, and the marks of the watch lists.
+// patternIndex never changes once it is built, but for its caches: last, and the counts of settled patterns.
 type patternIndex struct {
 	patterns []pattern
-	steps    []step // the first two are the roots
-	next     map[affix][]int32
-	starred  watchList // the patterns with **
-	folds    bool      // some pattern ignores case
-	shows    bool      // some element has further readings
+	order    []int32 // their numbers, sorted by comparePatterns
+	branches []branch
+	roots    []step
 
-	last atomic.Pointer[trail]
+	seed  maphash.Seed
+	next  map[edge]int32 // the first of each edge's links
+	links []link         // the one at 0 ends every list
+
+	folds bool // some pattern ignores case
+	shows bool // some element has further readings
+
+	settledStars atomic.Int32 // as group.settled, for the patterns with ** in all of order
+	last         atomic.Pointer[trail]
 }
 
-// step stands for the first elements of some patterns.
-type step struct {
-	of      *pattern       // the first of them
-	element string         // the last of these elements
-	stars   int32          // the step for a ** that follows; 0 for none
-	shapes  []shape        // of the affixes of the other steps that follow
-	ends    []int32        // the patterns that have no further element
-	inside  *watchList     // those that go on, and have neither ** nor !; may be nil
-	goesOn  [classes]int32 // for each class, 1 + the last pattern that has a further element; 0 for none
+// group is the patterns in order[from:to].
+type group struct {
+	from, to int32
+	last     [classes]int32 // for each class, 1 + its last pattern; 0 for none
+	settled  atomic.Int32   // so many of the first have matched something, or are not watched
 }
+
+// branch is some elements that a group of patterns has in common. A root has none.
+type branch struct {
+	group
+	end  int32    // the offset after its last element
+	of   *pattern // one of the group
+	fork *fork    // nil if all of them end here
+}
+
+// fork has those patterns of a branch that go on after it.
+type fork struct {
+	group
+	stars  int32   // the branch that begins with **; 0 for none
+	shapes []shape // of the affixes of the other branches that follow
+}
+
+// step is a place between two elements: a branch, and the offset in its patterns' paths at which the next one begins.
+type step uint64
+
+func stepAt(branch, offset int32) step { return step(branch)<<32 | step(offset) }
+
+func (s step) branch() int32 { return int32(s >> 32) }
+func (s step) offset() int32 { return int32(s) }
 
 // class groups patterns by their first characters.
 type class uint8
@@ -58,9 +86,8 @@ func (p *pattern) class() class {
 	return c
 }
 
-// affix is a text with which a name must begin or end, to match an element that follows a step.
+// affix is a text with which a name must begin or end, to match an element.
 type affix struct {
-	after int32
 	atEnd bool
 	text  string
 }
@@ -71,93 +98,159 @@ type shape struct {
 	length int32
 }
 
-// edge tells the steps of an index apart.
+// edge is a branch, and the hash of an affix that follows it. A collision only costs a comparison.
 type edge struct {
-	after          int32
-	element, shown string
+	after int32
+	hash  uint32
 }
 
-// The steps at which the patterns begin, and those that ignore case.
-const (
-	exactRoot = iota
-	foldedRoot
-)
+// link is an item in a list of the branches to which an edge leads.
+type link struct{ branch, next int32 }
 
 func newPatternIndex(patterns []pattern) *patternIndex {
-	x := &patternIndex{patterns: patterns, steps: make([]step, 2, 2+len(patterns)), next: map[affix][]int32{}}
-	known := map[edge]int32{}
-	for i := range patterns {
-		x.add(int32(i), known)
+	n := len(patterns)
+	x := &patternIndex{patterns: patterns, order: make([]int32, n), seed: maphash.MakeSeed(), next: make(map[edge]int32, n)}
+	x.links = make([]link, 1, 1+n+n/4)
+	for i, p := range patterns {
+		x.order[i] = int32(i)
+		x.folds = x.folds || p.fold
+		x.shows = x.shows || p.asShown
+	}
+	slices.SortFunc(x.order, func(a, b int32) int { return comparePatterns(&patterns[a], &patterns[b]) })
+	x.branches = make([]branch, 0, 2*n+rootKinds) // so none moves while the tree is built
+	for from := int32(0); int(from) < n; {
+		kind := x.sorted(from).rootKind()
+		to := x.endOfRun(from, int32(n), func(p *pattern) bool { return p.rootKind() == kind })
+		x.roots = append(x.roots, stepAt(x.addBranch(from, to, 0), 0))
+		from = to
 	}
 	return x
 }
 
-func (x *patternIndex) add(number int32, known map[edge]int32) {
-	p := &x.patterns[number]
-	x.folds, x.shows = x.folds || p.fold, x.shows || p.shown != nil
-	if p.stars && !p.negated {
-		x.starred.patterns = append(x.starred.patterns, number)
-	}
-	at := int32(exactRoot)
+// rootKinds counts the values of rootKind.
+const rootKinds = 4
+
+// rootKind is equal for the patterns that share a root.
+func (p *pattern) rootKind() (kind int) {
 	if p.fold {
-		at = foldedRoot
+		kind += 2
 	}
-	if !p.anchored {
-		at = x.stepAfter(at, p, "**", known)
+	if p.anchored {
+		kind++
 	}
-	for i, e := range p.elements {
-		s := &x.steps[at]
-		s.goesOn[p.class()] = number + 1
-		hasBegun := p.anchored || i > 0
-		if hasBegun && !p.stars && !p.negated {
-			s.watch(number)
-		}
-		at = x.stepAfter(at, p, e, known)
-	}
-	x.steps[at].ends = append(x.steps[at].ends, number)
+	return kind
 }
 
-func (s *step) watch(number int32) {
-	if s.inside == nil {
-		s.inside = &watchList{}
+// comparePatterns goes element by element, so the patterns with the same first elements follow each other.
+func comparePatterns(a, b *pattern) int {
+	if c := cmp.Compare(a.rootKind(), b.rootKind()); c != 0 {
+		return c
 	}
-	s.inside.patterns = append(s.inside.patterns, number)
+	same := commonLength(a.path, b.path)
+	switch {
+	case same == len(a.path), same == len(b.path):
+		return cmp.Compare(len(a.path), len(b.path))
+	case a.path[same] == '/':
+		return -1
+	case b.path[same] == '/':
+		return 1
+	}
+	return cmp.Compare(a.path[same], b.path[same])
 }
 
-// stepAfter returns the step for one more element, and makes it if there is none.
-func (x *patternIndex) stepAfter(at int32, p *pattern, element string, known map[edge]int32) int32 {
-	key := edge{at, element, p.shown[element].text}
-	if id, found := known[key]; found {
+// commonLength returns how many first bytes two texts share.
+func commonLength(a, b string) (n int) {
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
+}
+
+// commonEnd returns the offset after the first elements that two paths share.
+func commonEnd(a, b string) int32 {
+	same := commonLength(a, b)
+	endsElement := func(path string) bool { return same == len(path) || path[same] == '/' }
+	if endsElement(a) && endsElement(b) {
+		return int32(same + 1)
+	}
+	return int32(strings.LastIndexByte(a[:same], '/') + 1)
+}
+
+func (x *patternIndex) sorted(i int32) *pattern { return &x.patterns[x.order[i]] }
+
+// endOfRun returns the first place in order[from:to] whose pattern does not belong, or else to.
+func (x *patternIndex) endOfRun(from, to int32, belongs func(*pattern) bool) int32 {
+	for from < to && belongs(x.sorted(from)) {
+		from++
+	}
+	return from
+}
+
+func (x *patternIndex) fill(g *group, from, to int32) {
+	g.from, g.to = from, to
+	for _, number := range x.order[from:to] {
+		c := x.patterns[number].class()
+		g.last[c] = max(g.last[c], number+1)
+	}
+}
+
+// addBranch adds the branch of order[from:to] that ends at an offset, and all that follow it.
+func (x *patternIndex) addBranch(from, to, end int32) (id int32) {
+	id = int32(len(x.branches))
+	x.branches = append(x.branches, branch{end: end, of: x.sorted(from)})
+	b := &x.branches[id]
+	x.fill(&b.group, from, to)
+	from = x.endOfRun(from, to, func(p *pattern) bool { return len(p.path) < int(end) })
+	if from == to {
 		return id
 	}
-	id := int32(len(x.steps))
-	x.steps, known[key] = append(x.steps, step{of: p, element: element}), id
-	from := &x.steps[at]
-	if element == "**" {
-		from.stars = id
-		return id
-	}
-	for _, a := range p.affixes(element) {
-		a.after = at
-		x.next[a] = append(x.next[a], id)
-		if s := (shape{a.atEnd, int32(len(a.text))}); !slices.Contains(from.shapes, s) {
-			from.shapes = append(from.shapes, s)
-		}
+	b.fork = &fork{}
+	x.fill(&b.fork.group, from, to)
+	for from < to {
+		first := x.sorted(from)
+		element := first.elementAt(end)
+		until := x.endOfRun(from, to, func(p *pattern) bool { return p.elementAt(end) == element })
+		x.connect(id, element, x.addBranch(from, until, commonEnd(first.path, x.sorted(until-1).path)))
+		from = until
 	}
 	return id
 }
 
+// connect lets a branch that begins with an element follow another.
+func (x *patternIndex) connect(after int32, element string, next int32) {
+	f := x.branches[after].fork
+	if element == "**" {
+		f.stars = next
+		return
+	}
+	for _, a := range x.branches[next].of.affixes(element) {
+		e := x.edgeOf(after, a)
+		x.links = append(x.links, link{next, x.next[e]})
+		x.next[e] = int32(len(x.links) - 1)
+		if s := (shape{a.atEnd, int32(len(a.text))}); !slices.Contains(f.shapes, s) {
+			f.shapes = append(f.shapes, s)
+		}
+	}
+}
+
+func (x *patternIndex) edgeOf(after int32, a affix) edge {
+	hash := uint32(maphash.String(x.seed, a.text))
+	if a.atEnd {
+		hash = ^hash
+	}
+	return edge{after, hash}
+}
+
 // affixes returns one for each reading of an element. A name that matches has one of them, in one of its forms.
 func (p *pattern) affixes(element string) []affix {
-	all := []affix{affixOf(element)}
-	shown, found := p.shown[element]
-	if !found {
-		return all
+	glob := caretSets(element)
+	if !p.hasReadings(element) {
+		return []affix{affixOf(glob)}
 	}
-	for _, e := range shown.composed {
-		all = append(all, affixOf(e))
-	}
-	return slices.Compact(append(all, affix{text: shown.text}, affix{text: norm.NFC.String(shown.text)}))
+	return slices.Compact([]affix{
+		affixOf(glob), affixOf(norm.NFC.String(glob)), affixOf(norm.NFC.String(plainBrackets(element))),
+		{text: element}, {text: norm.NFC.String(element)},
+	})
 }
 
 // affixOf returns the longer of the plain beginning and the plain end of an element.
@@ -172,45 +265,66 @@ func affixOf(element string) affix {
 	return affix{text: head}
 }
 
-// candidates appends the steps after one whose elements could match a name. Some may come twice.
-func (x *patternIndex) candidates(out []int32, after int32, name string) []int32 {
-	out = x.withAffixOf(out, after, name)
+// candidates appends the branches whose element after a step could match a name. Some may come twice.
+func (x *patternIndex) candidates(out []int32, after step, name string) []int32 {
+	if b := &x.branches[after.branch()]; after.offset() < b.end {
+		if b.of.elementAt(after.offset()) == "**" { // enter has passed it already
+			return out
+		}
+		return append(out, after.branch())
+	}
+	out = x.withAffixOf(out, after.branch(), name)
 	if x.shows {
 		for _, form := range visible.OtherForms(name) {
-			out = x.withAffixOf(out, after, form)
+			out = x.withAffixOf(out, after.branch(), form)
 		}
 	}
 	return out
 }
 
 func (x *patternIndex) withAffixOf(out []int32, after int32, name string) []int32 {
-	for _, s := range x.steps[after].shapes {
-		switch rest := len(name) - int(s.length); {
-		case rest < 0:
-		case s.atEnd:
-			out = append(out, x.next[affix{after, true, name[rest:]}]...)
-		default:
-			out = append(out, x.next[affix{after, false, name[:s.length]}]...)
+	for _, s := range x.branches[after].fork.shapes {
+		rest := len(name) - int(s.length)
+		if rest < 0 {
+			continue
+		}
+		a := affix{text: name[:s.length]}
+		if s.atEnd {
+			a = affix{true, name[rest:]}
+		}
+		for i := x.next[x.edgeOf(after, a)]; i != 0; i = x.links[i].next {
+			out = append(out, x.links[i].branch)
 		}
 	}
 	return out
 }
 
-// watchList has patterns of which it is asked again and again whether they have matched anything.
-type watchList struct {
-	patterns []int32
-	used     atomic.Int32 // so many of the first are known to have matched
+// endingAt returns the patterns that have no element after a step.
+func (x *patternIndex) endingAt(s step) []int32 {
+	switch b := &x.branches[s.branch()]; {
+	case s.offset() < b.end:
+		return nil
+	case b.fork == nil:
+		return x.order[b.from:b.to]
+	default:
+		return x.order[b.from:b.fork.from]
+	}
 }
 
-// unused returns the rest of a list, which may be nil, from the first pattern that has matched nothing.
-func (x *patternIndex) unused(l *watchList) []int32 {
-	if l == nil {
-		return nil
+// goingOn returns the patterns that have an element after a step. There must be some, as at each step of a position.
+func (x *patternIndex) goingOn(s step) *group {
+	b := &x.branches[s.branch()]
+	if s.offset() < b.end {
+		return &b.group
 	}
-	rest := l.patterns[l.used.Load():]
-	for len(rest) > 0 && x.patterns[rest[0]].used.Load() {
-		rest = rest[1:]
+	return &b.fork.group
+}
+
+// lasts reports whether a step holds at any depth below: it follows a **, or is the root of patterns that begin anywhere.
+func (x *patternIndex) lasts(s step) bool {
+	p := x.branches[s.branch()].of
+	if s.offset() == 0 {
+		return !p.anchored
 	}
-	l.used.Store(int32(len(l.patterns) - len(rest)))
-	return rest
+	return p.stars && lastElementOf(p.path[:s.offset()-1]) == "**"
 }

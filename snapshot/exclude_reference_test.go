@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"slices"
+	"strings"
 
 	"holdfast/snapshot/treepath"
 )
@@ -40,24 +41,24 @@ func (p pattern) fits(elements, names []string, whole bool) bool {
 
 // plainMatch tries the first n elements at every place where the pattern may begin.
 func (p pattern) plainMatch(n int, path string, whole bool) bool {
-	elements := p.elements[:n]
+	elements := p.elements()[:n]
 	if !p.anchored {
 		elements = slices.Concat([]string{"**"}, elements)
 	}
 	return p.fits(elements, p.namesOf(path), whole)
 }
 
-func (p pattern) matchesItself(path string) bool { return p.plainMatch(len(p.elements), path, true) }
+func (p pattern) matchesItself(path string) bool { return p.plainMatch(len(p.elements()), path, true) }
 
 func (p pattern) below(folder string) bool {
 	if !p.anchored {
 		return true
 	}
 	for i, name := range p.namesOf(folder) {
-		if i >= len(p.elements) || p.elements[i] == "**" {
+		if i >= len(p.elements()) || p.elements()[i] == "**" {
 			return true
 		}
-		if !p.matches(p.elements[i], name) {
+		if !p.matches(p.elements()[i], name) {
 			return false
 		}
 	}
@@ -68,7 +69,7 @@ func (p pattern) reaches(folder string) bool {
 	if p.stars {
 		return true
 	}
-	for n := range len(p.elements) {
+	for n := range len(p.elements()) {
 		hasBegun := p.anchored || n > 0
 		if hasBegun && p.plainMatch(n, folder, true) {
 			return true
@@ -89,7 +90,7 @@ func (m *plainMatcher) any(f func(pattern) bool) bool { return slices.ContainsFu
 
 func (m *plainMatcher) match(path string, whole bool) (meant bool) {
 	for i, p := range m.patterns {
-		if p.plainMatch(len(p.elements), path, whole) {
+		if p.plainMatch(len(p.elements()), path, whole) {
 			m.used[i] = m.used[i] || meant || !p.negated
 			meant = !p.negated
 		}
@@ -170,3 +171,5 @@ func (m *plainMatcher) Unmatched() (texts []string) {
 	}
 	return texts
 }
+
+func (p pattern) elements() []string { return strings.Split(p.path, "/") }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -70,7 +71,7 @@ func (d drawer) element(plain, odd []string) string {
 func (d drawer) patterns(most int) (all []string) {
 	for range d.IntN(most + 1) {
 		text := []string{"", "", "/", "/", "!", "!/"}[d.IntN(6)]
-		for range 1 + d.IntN(3) {
+		for range 1 + d.IntN(4) {
 			text += d.element(plainElements, oddElements) + "/"
 		}
 		all = append(all, text)
@@ -173,5 +174,49 @@ func TestAppendAfterAQuestion(t *testing.T) {
 	m.Append(matcher(t, "b"))
 	if before || !m.Match("/b") || !slices.Equal(m.Unmatched(), []string{"a"}) {
 		t.Error("the later pattern does not count")
+	}
+}
+
+// A pattern costs the same however many elements it has, so that a million of them fit into a small machine.
+func TestLongListsCostLittleMemory(t *testing.T) {
+	const count, mostEach = 20_000, 300
+	inUse := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	for _, form := range []string{"/home/%d/mail/old/2019/a/b/c/d/e/f/g/h/i/j/letter.eml", "build%d/**/*.o", "/数据/%d/发票/旧/一月.pdf"} {
+		var patterns []string
+		for i := range count {
+			patterns = append(patterns, fmt.Sprintf(form, i))
+		}
+		before := inUse()
+		m, err := ExcludingFrom("/", patterns, nil)
+		if err != nil || m.Match("/home/7/mail") {
+			t.Fatalf("%s matches a folder above it, or: %v", form, err)
+		}
+		if each := (inUse() - before) / count; each > mostEach {
+			t.Errorf("%s: %d bytes for each pattern", form, each)
+		}
+		runtime.KeepAlive(m)
+		runtime.KeepAlive(patterns)
+	}
+}
+
+// BenchmarkLongList asks about the files of a walk, which has one pattern for each hundredth.
+func BenchmarkLongList(b *testing.B) {
+	patterns := []string{"*.tmp", "node_modules", "*.[oa]", "/var/**/cache"}
+	var files []string
+	for i := range 100_000 {
+		patterns = append(patterns, fmt.Sprintf("/srv/shop/%d/cache/file0.pdf", i))
+		files = append(files, fmt.Sprintf("/srv/shop/%d/cache/file%d.pdf", i/100, i%100))
+	}
+	m, err := NewMatcher(patterns, nil)
+	if err != nil || !m.Match(files[0]) {
+		b.Fatal("the first file is not matched, or:", err)
+	}
+	for i := 0; b.Loop(); i++ {
+		m.MatchItself(files[i%len(files)])
 	}
 }

@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,34 +10,23 @@ import (
 	"holdfast/internal/visible"
 )
 
-// shownElement is an element of a pattern, read as a name that was copied from a listing.
-type shownElement struct {
-	text     string
-	composed []string // patterns for the name in Unicode's NFC: as typed, and with its brackets as characters
+// This file reads an element of a pattern as a name that was copied from a listing.
+
+// isAmbiguous reports whether such a reading may match other names than the element does.
+func isAmbiguous(element string) bool {
+	return !visible.Unmistakable(element) || strings.ContainsAny(element, "[?")
 }
 
-// readAsShown notes the further readings of an element, which was typed as text.
-func (p *pattern) readAsShown(element, text string) {
-	if visible.Unmistakable(text) && !strings.ContainsAny(text, "[?") {
-		return
-	}
-	shown := shownElement{text: text}
-	for _, e := range slices.Compact([]string{norm.NFC.String(element), norm.NFC.String(plainBrackets(text))}) {
-		if _, err := path.Match(e, ""); err == nil {
-			shown.composed = append(shown.composed, e)
-		}
-	}
-	if p.shown == nil {
-		p.shown = map[string]shownElement{}
-	}
-	p.shown[element] = shown
-}
+func (p *pattern) hasReadings(element string) bool { return p.asShown && isAmbiguous(element) }
 
 // quotingSet is a set such as [*], which is how a pattern names a wildcard as a character.
 var quotingSet = regexp.MustCompile(`\[[^\]]*[*?\[]`)
 
 // plainBrackets makes the brackets of an element stand for themselves.
 func plainBrackets(e string) string {
+	if !strings.Contains(e, "[") {
+		return e
+	}
 	if quotingSet.MatchString(e) {
 		return caretSets(e)
 	}
@@ -57,15 +45,18 @@ func plainBrackets(e string) string {
 
 // matches reports whether one of the pattern's elements matches a name, in any of its readings.
 func (p *pattern) matches(element, name string) bool {
-	if matchElement(element, name) {
+	glob := caretSets(element)
+	if matchElement(glob, name) {
 		return true
 	}
-	shown, ok := p.shown[element]
-	if !ok {
+	if !p.hasReadings(element) {
 		return false
 	}
 	composed := norm.NFC.String(name)
-	return visible.Shows(shown.text, name) || slices.ContainsFunc(shown.composed, func(e string) bool { return matchElement(e, composed) })
+	if visible.Shows(element, name) || matchElement(norm.NFC.String(glob), composed) {
+		return true
+	}
+	return strings.Contains(name, "[") && matchElement(norm.NFC.String(plainBrackets(element)), composed)
 }
 
 // recordedMatcher compiles the patterns of an Omitted. They match by their bytes alone, as every release
@@ -77,12 +68,12 @@ func recordedMatcher(exact, folded []string) (*Matcher, error) {
 
 // AsRecorded returns the patterns without their readings as shown. It is m if they have none.
 func (m *Matcher) AsRecorded() *Matcher {
-	if m == nil || !slices.ContainsFunc(m.patterns, func(p pattern) bool { return p.shown != nil }) {
+	if m == nil || !slices.ContainsFunc(m.patterns, func(p pattern) bool { return p.asShown }) {
 		return m
 	}
 	out := &Matcher{patterns: slices.Clone(m.patterns)}
 	for i := range out.patterns {
-		out.patterns[i].shown = nil
+		out.patterns[i].asShown = false
 	}
 	return out
 }

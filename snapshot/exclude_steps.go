@@ -6,7 +6,7 @@ import "encoding/binary"
 // names below, whatever the paths were. It lists the steps that go on, and then the patterns that have matched.
 type MatchState string
 
-// isMatched marks the patterns in a MatchState.
+// isMatched marks the patterns in a MatchState. No step begins with that bit.
 const isMatched = 1 << 31
 
 // Start returns the state at the root.
@@ -21,7 +21,7 @@ func (m *Matcher) Step(from MatchState, name string) (next MatchState, meant boo
 		folded = lower(name)
 	}
 	at := x.follow(from.position(), name, folded)
-	var room [64]byte
+	var room [128]byte
 	if state := at.appendTo(room[:0]); string(state) != string(from) {
 		from = MatchState(state)
 	}
@@ -32,23 +32,25 @@ func (m *Matcher) Step(from MatchState, name string) (next MatchState, meant boo
 func (s MatchState) Alive() bool { return s != "" }
 
 func (at position) appendTo(state []byte) []byte {
-	for _, id := range at.steps {
-		state = binary.LittleEndian.AppendUint32(state, uint32(id))
+	for _, s := range at.steps {
+		state = binary.BigEndian.AppendUint64(state, uint64(s))
 	}
 	for _, i := range at.matched {
-		state = binary.LittleEndian.AppendUint32(state, uint32(i)|isMatched)
+		state = binary.BigEndian.AppendUint32(state, uint32(i)|isMatched)
 	}
 	return state
 }
 
 func (s MatchState) position() position {
-	all, steps := make([]int32, 0, len(s)/4), 0
-	for ; s != ""; s = s[4:] {
-		n := binary.LittleEndian.Uint32([]byte(s[:4]))
-		all = append(all, int32(n&^isMatched))
-		if n&isMatched == 0 {
-			steps++
+	at := position{steps: make([]step, 0, len(s)/8)}
+	for s != "" {
+		if n := binary.BigEndian.Uint32([]byte(s[:4])); n&isMatched != 0 {
+			at.matched = append(at.matched, int32(n&^isMatched))
+			s = s[4:]
+			continue
 		}
+		at.steps = append(at.steps, step(binary.BigEndian.Uint64([]byte(s[:8]))))
+		s = s[8:]
 	}
-	return position{steps: all[:steps], matched: all[steps:]}
+	return at
 }

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"slices"
+	"strings"
 
 	"holdfast/internal/visible"
 	"holdfast/snapshot/treepath"
@@ -44,11 +45,12 @@ func (m *Matcher) WithoutTops(tops []string, isAbsent func(name string) bool) *M
 		for _, top := range tops {
 			prefix := treepath.Split(top)
 			n := len(prefix)
-			if !p.anchored || n == 0 || n >= len(p.elements) || !slices.EqualFunc(p.elements[:n], prefix, p.shows) {
+			elements := strings.SplitN(p.path, "/", n+1)
+			if !p.anchored || n == 0 || n >= len(elements) || !slices.EqualFunc(elements[:n], prefix, p.shows) {
 				continue
 			}
 			if isAbsent(prefix[0]) {
-				patterns[i].elements = p.elements[n:]
+				patterns[i].path = elements[n]
 				break
 			}
 		}

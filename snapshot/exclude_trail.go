@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -11,7 +12,7 @@ import (
 
 // position is how far the patterns have come at a path. Its lists are sorted, and never changed.
 type position struct {
-	steps   []int32 // those that go on
+	steps   []step  // those that go on
 	hits    []int32 // the patterns that match the path itself
 	matched []int32 // those that match it or a folder above
 }
@@ -26,47 +27,68 @@ type trail struct {
 
 // start returns the position at the root.
 func (x *patternIndex) start() position {
-	steps := x.enter(x.enter(nil, exactRoot), foldedRoot)
-	slices.Sort(steps)
-	return position{steps: steps}
+	var steps []step
+	for _, root := range x.roots {
+		steps = x.enter(steps, root)
+	}
+	return position{steps: sortedSet(steps)}
 }
 
-// enter appends a step, and each ** after it, since that may stand for nothing.
-func (x *patternIndex) enter(steps []int32, id int32) []int32 {
+// enter appends a step if it goes on, and the one after each ** that follows, since that may stand for nothing.
+func (x *patternIndex) enter(steps []step, s step) []step {
 	for {
-		s := &x.steps[id]
-		if len(s.shapes) > 0 || s.element == "**" {
-			steps = append(steps, id)
+		stars, hasOthers := x.followers(s)
+		if hasOthers || x.lasts(s) {
+			steps = append(steps, s)
 		}
-		if id = s.stars; id == 0 {
+		if stars == 0 {
 			return steps
 		}
+		s = stepAt(stars, s.offset()+int32(len("**/")))
+	}
+}
+
+// followers returns the branch of a ** that comes after a step, or 0, and whether other elements come there.
+func (x *patternIndex) followers(s step) (stars int32, hasOthers bool) {
+	switch b := &x.branches[s.branch()]; {
+	case s.offset() < b.end && b.of.elementAt(s.offset()) == "**":
+		return s.branch(), false
+	case s.offset() < b.end:
+		return 0, true
+	case b.fork == nil:
+		return 0, false
+	default:
+		return b.fork.stars, len(b.fork.shapes) > 0
 	}
 }
 
 // follow goes from a folder to a name in it. Folded is that name for the patterns that ignore case.
 func (x *patternIndex) follow(from position, name, folded string) position {
-	var stepRoom, candidateRoom [16]int32
+	var stepRoom [16]step
+	var candidateRoom [16]int32
 	steps, candidates := stepRoom[:0], candidateRoom[:0]
 	var hits []int32
 	for _, at := range from.steps {
 		text := name
-		if x.ignoresCaseAt(at) {
+		if x.branches[at.branch()].of.fold {
 			text = folded
 		}
-		if x.steps[at].element == "**" {
+		if x.lasts(at) {
 			steps = append(steps, at) // each ** after it is among from.steps too
 		}
 		candidates = x.candidates(candidates[:0], at, text)
 		for _, id := range candidates {
-			if s := &x.steps[id]; s.of.matches(s.element, text) {
-				steps, hits = x.enter(steps, id), append(hits, s.ends...)
+			p := x.branches[id].of
+			if element := p.elementAt(at.offset()); p.matches(element, text) {
+				after := stepAt(id, at.offset()+int32(len(element))+1)
+				steps = x.enter(steps, after)
+				hits = append(hits, x.endingAt(after)...)
 			}
 		}
 	}
 	next := position{steps: from.steps, hits: sortedSet(hits), matched: from.matched}
 	if steps = sortedSet(steps); !slices.Equal(steps, from.steps) {
-		next.steps = append([]int32(nil), steps...)
+		next.steps = append([]step(nil), steps...)
 	}
 	if len(hits) > 0 {
 		next.matched = sortedSet(slices.Concat(from.matched, next.hits))
@@ -74,14 +96,7 @@ func (x *patternIndex) follow(from position, name, folded string) position {
 	return next
 }
 
-func (x *patternIndex) ignoresCaseAt(id int32) bool {
-	if p := x.steps[id].of; p != nil {
-		return p.fold
-	}
-	return id == foldedRoot
-}
-
-func sortedSet(ids []int32) []int32 {
+func sortedSet[T cmp.Ordered](ids []T) []T {
 	slices.Sort(ids)
 	return slices.Compact(ids)
 }
@@ -125,10 +140,7 @@ func (x *patternIndex) nearest(path string, isText bool) *trail {
 	if t == nil || t.isText != isText {
 		return &trail{position: x.start(), isText: isText}
 	}
-	same := 0
-	for same < min(len(path), len(t.path)) && path[same] == t.path[same] {
-		same++
-	}
+	same := commonLength(path, t.path)
 	for t.above != nil && !t.leadsTo(path, same) {
 		t = t.above
 	}
@@ -146,8 +158,8 @@ func (t *trail) leadsTo(path string, same int) bool {
 // lastGoingOn returns the last pattern of a class that names something below a position, or -1.
 func (x *patternIndex) lastGoingOn(at *position, c class) int {
 	var last int32
-	for _, id := range at.steps {
-		last = max(last, x.steps[id].goesOn[c])
+	for _, s := range at.steps {
+		last = max(last, x.goingOn(s).last[c])
 	}
 	return int(last) - 1
 }

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"holdfast/snapshot/treepath"
 )
@@ -37,40 +38,68 @@ func (m *Matcher) LastMatch(path string) string {
 	return m.patterns[hits[len(hits)-1]].text
 }
 
-// LeftOut notes that nothing in the folder of that path will be asked for.
-func (m *Matcher) LeftOut(path string) {
-	for rest := range m.unusedIn(path) {
-		for _, i := range rest {
+// Excuse keeps a pattern, as it was given, out of Unmatched.
+func (m *Matcher) Excuse(text string) {
+	for i := range m.patterns {
+		if m.patterns[i].text == text {
 			m.patterns[i].used.Store(true)
 		}
 	}
 }
 
+// LeftOut notes that nothing in the folder of that path will be asked for.
+func (m *Matcher) LeftOut(path string) {
+	for p := range m.unusedIn(path) {
+		p.used.Store(true)
+	}
+}
+
 // AsksAbout reports whether LeftOut would note something if there is a folder at that path.
 func (m *Matcher) AsksAbout(path string) bool {
-	for rest := range m.unusedIn(path) {
-		if len(rest) > 0 {
-			return true
-		}
+	for range m.unusedIn(path) {
+		return true
 	}
 	return false
 }
 
-// unusedIn yields lists of the patterns that could match in the folder of that path: those that it is on the way
-// to, and all with **. Each list is empty, or begins with one that has matched nothing.
-func (m *Matcher) unusedIn(path string) iter.Seq[[]int32] {
-	return func(yield func([]int32) bool) {
+// unusedIn yields the patterns that have matched nothing, and could match in the folder of that path: those that
+// it is on the way to, and all with **. None of them begins with !.
+func (m *Matcher) unusedIn(path string) iter.Seq[*pattern] {
+	return func(yield func(*pattern) bool) {
 		if m.Empty() {
 			return
 		}
 		x := m.indexed()
-		for _, id := range x.at(path).steps {
-			if !yield(x.unused(x.steps[id].inside)) {
+		for _, s := range x.at(path).steps {
+			if x.lasts(s) { // its patterns have **, or have not begun
+				continue
+			}
+			if g := x.goingOn(s); !x.eachUnused(x.order[g.from:g.to], &g.settled, false, yield) {
 				return
 			}
 		}
-		yield(x.unused(&x.starred))
+		x.eachUnused(x.order, &x.settledStars, true, yield)
 	}
+}
+
+// eachUnused is unusedIn for a list's patterns with **, or for those without. It reports whether yield wants more.
+// The same list is asked about again and again, so settled counts its first patterns that will never be yielded.
+func (x *patternIndex) eachUnused(list []int32, settled *atomic.Int32, stars bool, yield func(*pattern) bool) bool {
+	isUnused := func(i int32) bool {
+		p := &x.patterns[i]
+		return p.stars == stars && !p.negated && !p.used.Load()
+	}
+	rest := list[settled.Load():]
+	for len(rest) > 0 && !isUnused(rest[0]) {
+		rest = rest[1:]
+	}
+	settled.Store(int32(len(list) - len(rest)))
+	for _, i := range rest {
+		if isUnused(i) && !yield(&x.patterns[i]) {
+			return false
+		}
+	}
+	return true
 }
 
 // Enters reports whether a pattern that begins with a slash names something in the folder of that
@@ -107,13 +136,13 @@ func fromWindows(pattern string) string {
 func PatternFrom(dir, pattern string) string {
 	pattern = Typed(pattern)
 	rest, negated := strings.CutPrefix(pattern, "!")
-	at := treepath.Split(PathIn(dir))
-	here := false
+	here, up := false, 0
 	for {
 		if next, ok := strings.CutPrefix(rest, "./"); ok {
 			rest = next
 		} else if next, ok := strings.CutPrefix(rest, "../"); ok {
-			rest, at = next, at[:max(0, len(at)-1)]
+			rest = next
+			up++
 		} else {
 			break
 		}
@@ -122,6 +151,8 @@ func PatternFrom(dir, pattern string) string {
 	if !here || strings.Trim(rest, "/.") == "" {
 		return pattern
 	}
+	at := treepath.Split(PathIn(dir))
+	at = at[:max(0, len(at)-up)]
 	out := "/"
 	for _, e := range at {
 		out += literal.Replace(e) + "/"

@@ -14,16 +14,28 @@ func Excluding(exact, folded []string) (*Matcher, error) {
 
 // ExcludingFrom is Excluding in another folder, whose path is absolute.
 func ExcludingFrom(dir string, exact, folded []string) (*Matcher, error) {
-	each := func(patterns []string, read func(string) string) (out []string) {
-		for _, p := range patterns {
-			out = append(out, read(p))
+	m := &Matcher{patterns: make([]pattern, 0, len(exact)+len(folded))}
+	for _, p := range exact {
+		if err := m.addFrom(dir, p, false); err != nil {
+			return nil, err
 		}
-		return out
 	}
-	exact, folded = each(exact, Typed), each(folded, Typed)
-	if _, err := NewMatcher(exact, folded); err != nil {
-		return nil, err // with the pattern as it was typed
+	for _, p := range folded {
+		if err := m.addFrom(dir, p, true); err != nil {
+			return nil, err
+		}
 	}
-	fromHere := func(p string) string { return PatternFrom(dir, p) }
-	return NewMatcher(each(exact, fromHere), each(folded, fromHere))
+	return m, nil
+}
+
+// addFrom adds a pattern that was typed in a folder. An error names it as it was typed.
+func (m *Matcher) addFrom(dir, pattern string, fold bool) error {
+	typed := Typed(pattern)
+	whole := PatternFrom(dir, typed)
+	if whole != typed {
+		if _, err := parsePattern(typed, fold); err != nil {
+			return err
+		}
+	}
+	return m.add(whole, fold)
 }

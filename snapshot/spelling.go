@@ -59,7 +59,7 @@ func (m *Matcher) OnDisk(volumes []Volume) *Matcher {
 	out := &Matcher{patterns: slices.Clone(m.patterns)}
 	for i, p := range out.patterns {
 		for _, volume := range volumes {
-			if p.anchored && !p.fold && strings.EqualFold(volume.Name, p.elements[0]) {
+			if p.anchored && !p.fold && strings.EqualFold(volume.Name, p.elementAt(0)) {
 				out.patterns[i] = p.onVolume(volume)
 			}
 		}
@@ -68,7 +68,7 @@ func (m *Matcher) OnDisk(volumes []Volume) *Matcher {
 }
 
 func (p pattern) onVolume(volume Volume) pattern {
-	spelled, at := slices.Clone(p.elements), volume.Path
+	spelled, at := strings.Split(p.path, "/"), volume.Path
 	spelled[0] = volume.Name
 	for i := 1; i < len(spelled); i++ {
 		name := unescaped.Replace(spelled[i])
@@ -78,8 +78,8 @@ func (p pattern) onVolume(volume Volume) pattern {
 		at = filepath.Join(at, name)
 		spelled[i] = literal.Replace(nameOnDisk(at))
 	}
-	if !slices.Equal(spelled, p.elements) {
-		p.elements, p.text = spelled, "/"+strings.Join(spelled, "/")
+	if text := "/" + strings.Join(spelled, "/"); text[1:] != p.path {
+		p.path, p.text = text[1:], text
 		if p.negated {
 			p.text = "!" + p.text
 		}
