@@ -114,6 +114,9 @@ func backupConfig(ctx context.Context, a *cli.App, f backupflags.Settings) (back
 	if err != nil {
 		return b, nothing, err
 	}
+	if f.Origin.Job != nil {
+		excuseOwnPatterns(matcher, f.Exclude)
+	}
 	if err := ignorefile.CheckName(f.IgnoreFile); err != nil && f.IgnoreFile != "" {
 		return b, nothing, exit.Usagef("%s: %w; for one file with all patterns, use %s", f.Origin.Name("ignore-file"), err, f.Origin.Name("exclude-file"))
 	}
