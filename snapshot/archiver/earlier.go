@@ -105,6 +105,9 @@ func (r *archiving) wasMovedHere(n, old *snapshot.Node) bool {
 // mayReread takes a file's size from the allowance, if it fits. A large file fits only in a fileSet, which would break
 // without it, and only if it has rested during its last reading. A server's log of transactions may have come to rest since.
 func (r *archiving) mayReread(j *fileJob) bool {
+	if j.isServersJournal() {
+		return true
+	}
 	limit := r.allowance
 	wasBusy := j.earlier.Changed && j.dir.kind() != fileset.DatabaseServer
 	if j.dir.set == nil || wasBusy {

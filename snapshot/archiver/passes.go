@@ -21,6 +21,8 @@ import (
 const (
 	maxPasses = 4
 	maxReread = 8 << 20
+	// maxJournal is the size up to which a file counts as a server's journal; see isServersJournal.
+	maxJournal = 128 << 20
 	// smallSource is the number of files and folders up to which a further pass costs next to nothing.
 	smallSource = 10_000
 )
@@ -193,4 +195,15 @@ func (r *archiving) tellStored(o Options, before *archiving) error {
 	}
 	r.log.open(r.root.logged, nil).eachFile("", told, o.Stored)
 	return r.log.readError
+}
+
+// isServersJournal reports whether a file is read again whatever the allowance. One checkpoint of an idle MongoDB
+// changes a file of 100 MiB, and the server would be torn without its new state.
+//
+// SPEC: MongoDB's journal is read again beyond these limits.
+func (j *fileJob) isServersJournal() bool {
+	if j.dir.set == nil || j.dir.set.server == nil {
+		return false
+	}
+	return j.node.Size <= maxJournal && matchesAny(j.dir.set.server.Journal(), j.name)
 }

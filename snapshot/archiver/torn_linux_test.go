@@ -98,3 +98,20 @@ func TestADatabaseThatIsNotCalledTornHasOneState(t *testing.T) {
 		t.Errorf("the search has reached only the verdicts %v", verdicts)
 	}
 }
+
+func TestOneCheckpointTearsNoServerWithALargeJournal(t *testing.T) {
+	const journal = "db/journal/WiredTigerLog.1"
+	for written, torn := range map[string]string{journal: "", "db/collection-1.wt": "db"} {
+		b := newBusySource(t, "a", "db/WiredTiger", "db/WiredTiger.turtle", "db/collection-1.wt", journal)
+		b.archiver.limits = &passLimits{passes: maxPasses} // no file fits
+		b.backUp("a", func(pass int) {
+			if pass <= 2 { // the first write calls for another pass, and the second outdates the first reading
+				b.put(written, pass)
+				awaitStamp(t, 0)
+			}
+		})
+		if got := b.tornDatabases(); got != torn {
+			t.Errorf("%s is written: %q is torn, want %q", written, got, torn)
+		}
+	}
+}

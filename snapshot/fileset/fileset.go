@@ -60,6 +60,7 @@ type Layout struct {
 	folders []string // in the data folder: those that may hold data
 	files   []string // in the data folder itself: those that are data
 	aside   []string // at any depth: files and folders that are none
+	journal []string // at any depth: large files of a fixed size, which even an idle server writes to
 }
 
 // Product returns the server's name.
@@ -73,6 +74,9 @@ func (l *Layout) Files() []string { return l.files }
 
 // Aside returns the patterns of the files and folders, at any depth, that are no data.
 func (l *Layout) Aside() []string { return l.aside }
+
+// Journal returns the patterns of the large files of a fixed size, at any depth, which even an idle server writes to.
+func (l *Layout) Journal() []string { return l.journal }
 
 func postgresLayout() *Layout {
 	return &Layout{
@@ -97,6 +101,7 @@ func mongoLayout() *Layout {
 		folders: []string{"*"},
 		files:   []string{"*.wt", "WiredTiger", "WiredTiger.turtle"},
 		aside:   []string{"diagnostic.data", "_tmp", "*.log", "*.log.*"},
+		journal: []string{"WiredTigerLog.*"},
 	}
 }
 
