@@ -39,6 +39,8 @@ type Look struct {
 	thinAt  int
 	folders folderLook
 
+	logSeries map[uint32]bool // see seeLog
+
 	lastHome, lastSeries lastResult
 }
 
@@ -52,6 +54,7 @@ func (t *Tracker) Look(now time.Time, p Policy) *Look {
 		Tracker: t, Policy: p, now: now.UnixMilli(), after: t.Tally, thinAt: len(t.members) + 2*SampleSize,
 		byName: map[uint64]*member{}, met: map[*member]bool{}, guarded: map[*member]float32{}, sought: map[uint64]int{},
 		unseen: t.lastCensus().contents().Set(), folders: folderLook{added: map[string]*folder{}, doubted: map[string]*folder{}},
+		logSeries: map[uint32]bool{},
 	}
 	if span(l.now, t.Time) < 2*time.Second { // each look has a time of its own
 		l.now = max(l.now, t.Time+1)
@@ -111,6 +114,7 @@ func (t *Tracker) hash(name string) uint64 {
 // See takes in an item that is there, and reports whether it is a settled one of the sample.
 func (l *Look) See(it Item) (settled bool) {
 	l.seeFolders(it)
+	l.seeLog(it)
 	l.newest = max(l.newest, it.Modified.UnixMilli(), 1)
 	delete(l.unseen, it.Content)
 	name := l.hash(it.Name)
@@ -211,9 +215,13 @@ func (l *Look) replace(old *member, it Item) *member {
 	next.Old = false
 	l.guarded[&next] = l.guarded[old]
 	old.edited = it.Sound && !shrinks(old.Size, it.Size)
-	if it.Size*shrinkage < old.Size {
+	switch {
+	case l.isRewrittenLog(old.Size, it):
+		old.edited = true
 		l.leave(old, cut)
-	} else {
+	case it.Size*shrinkage < old.Size:
+		l.leave(old, cut)
+	default:
 		l.leave(old, overwritten)
 	}
 	return l.enter(&next, it)

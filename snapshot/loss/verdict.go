@@ -66,6 +66,7 @@ func (l *Look) Finish() (v Verdict) {
 		m.State = l.classify(m)
 	}
 	if !l.Strict {
+		l.followRewrites()
 		l.followRotations()
 	}
 	goesOn := slices.ContainsFunc(left, func(m *member) bool { return m.State == missing || l.Strict && m.State == routine })
