@@ -1,57 +1,61 @@
 package servers
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"holdfast/internal/system/inuse"
 	"holdfast/vault/jobs"
 )
 
-// In returns the job that dumps the server. One whose dump program is given no address counts.
+// In returns the job whose command dumps the server. One whose dump program is given no address counts.
+//
+// SPEC: A dump counts unless its command or its environment names another server.
 func (s Server) In(all []jobs.Job) (name string, found bool) {
 	for _, j := range all {
-		if s.isDumpedBy(j.Value("command")) && !s.isElsewhere(j.Values("command")) {
+		if (search{server: s, dir: j.Dir()}).inCommand(j.Values("command")) {
 			return j.Name, true
 		}
 	}
 	return "", false
 }
 
-// isElsewhere reports whether the words of a dump command name another machine, port or socket than the server's.
-func (s Server) isElsewhere(words []string) bool {
-	hasOther := func(long, short string) bool {
-		value, own := flagValue(words, long, short), flagValue(s.Command, long, short)
-		return value != "" && value != own && !sameFile(value, own) // /var/run leads to /run
-	}
-	if s.Product == "PostgreSQL" {
-		return namesRemoteHost(words) || hasOther("--port", "-p")
-	}
-	const usualPort = "3306"
-	port := flagValue(words, "--port", "-P")
-	return namesRemoteHost(words) || hasOther("--socket", "-S") || port != "" && port != usualPort
+// mayBeIn is In, but also counts a dump in a hook.
+func (s Server) mayBeIn(all []jobs.Job) bool {
+	_, found := s.In(all)
+	return found || slices.ContainsFunc(all, func(j jobs.Job) bool { return search{server: s, dir: j.Dir()}.inText(j.Value("before")) })
 }
 
-// flagValue returns the value of a flag in any of its usual spellings; empty if it is not given.
-func flagValue(words []string, long, short string) string {
-	for i, word := range words {
-		if (word == long || word == short) && i+1 < len(words) {
-			return words[i+1]
-		}
-		for _, prefix := range []string{long + "=", short} {
-			if value, ok := strings.CutPrefix(word, prefix); ok {
-				return value
-			}
-		}
-	}
-	return ""
+// isDumper reports whether a program dumps this kind of server. Its name may end in a version.
+func (s Server) isDumper(program string) bool {
+	return slices.Contains(dumpersOf(s.Product), strings.TrimRight(program, "0123456789-_."))
 }
 
-func namesRemoteHost(words []string) bool {
-	host := flagValue(words, "--host", "-h")
-	own, _ := os.Hostname() // without it, only the usual names are local
-	return !slices.Contains([]string{"", "localhost", "127.0.0.1", "::1", own}, host) && !filepath.IsAbs(host)
+func dumpersOf(product string) []string {
+	switch product {
+	case inuse.PostgreSQL:
+		return []string{"pg_dump", "pg_dumpall", "pg_basebackup", "pgbackrest"}
+	case inuse.MySQL:
+		return []string{"mysqldump", "mariadb-dump", "mariabackup", "mariadb-backup", "xtrabackup"}
+	case inuse.MongoDB:
+		return []string{"mongodump"}
+	case inuse.SQLServer:
+		return []string{"sqlcmd"}
+	case inuse.Firebird:
+		return []string{"gbak", "nbackup"}
+	}
+	return nil
+}
+
+// isElsewhere reports whether an address names another machine, or another port or socket than the server is known to have.
+func (s Server) isElsewhere(a address) bool {
+	if !a.mayBeHere() {
+		return true
+	}
+	if isKnown(a.socket) && s.socket != "" {
+		return a.socket != s.socket && !sameFile(a.socket, s.socket) // /var/run leads to /run
+	}
+	return isKnown(a.port) && len(s.ports) > 0 && !slices.Contains(s.ports, a.port)
 }
 
 // Lacks says what the server's dump leaves out. The manual has the whole list.

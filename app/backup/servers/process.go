@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -35,14 +36,40 @@ func hasOpen(path string, programs ...string) bool {
 	})
 }
 
-// socketOf returns the Unix socket of a MySQL server, if this process sees the same one under that path.
-func socketOf(process string) string {
+// openBy returns what the descriptors of a process lead to.
+func openBy(process string) map[string]bool {
 	open := map[string]bool{}
 	files, _ := filepath.Glob(process + "/fd/*")
 	for _, file := range files {
 		target, _ := os.Readlink(file)
 		open[target] = true
 	}
+	return open
+}
+
+// portsOf returns the TCP ports on which a process listens.
+func portsOf(process string) (ports []string) {
+	const local, state, inode, listening = 1, 3, 9, "0A" // three columns, and a state
+	open := openBy(process)
+	for _, name := range []string{"/net/tcp", "/net/tcp6"} {
+		table, _ := os.ReadFile(process + name) // the process may have ended
+		for line := range strings.Lines(string(table)) {
+			row := strings.Fields(line)
+			if len(row) <= inode || row[state] != listening || !open["socket:["+row[inode]+"]"] {
+				continue
+			}
+			_, hex, _ := strings.Cut(row[local], ":")
+			if port, err := strconv.ParseUint(hex, 16, 16); err == nil {
+				ports = append(ports, strconv.FormatUint(port, 10))
+			}
+		}
+	}
+	return ports
+}
+
+// socketOf returns the Unix socket of a MySQL server, if this process sees the same one under that path.
+func socketOf(process string) string {
+	open := openBy(process)
 	table, _ := os.ReadFile(process + "/net/unix")
 	for line := range strings.Lines(string(table)) {
 		const inode, path = 6, 7 // columns

@@ -12,23 +12,16 @@ import (
 
 // product is a kind of database server.
 type product struct {
-	name             string
-	servers, dumpers []string                  // names of programs
-	marker           string                    // the name, or the extension, of a file that it has in its data folder while it runs
-	in               func(dir string) []Server // nil if setup cannot write its job
+	name    string
+	servers []string                  // names of programs
+	marker  string                    // the name, or the extension, of a file that it has in its data folder while it runs
+	in      func(dir string) []Server // nil if setup cannot write its job
 }
 
 func products() (all []product) {
-	dumpers := map[string][]string{
-		inuse.PostgreSQL: {"pg_dump", "pg_basebackup", "pgbackrest"},
-		inuse.MySQL:      {"mysqldump", "mariadb-dump", "mariabackup", "mariadb-backup", "xtrabackup"},
-		inuse.MongoDB:    {"mongodump"},
-		inuse.SQLServer:  {"sqlcmd"},
-		inuse.Firebird:   {"gbak", "nbackup"},
-	}
 	finders := map[string]func(dir string) []Server{inuse.PostgreSQL: postgresIn, inuse.MySQL: mysqlIn}
 	for _, p := range inuse.Products() {
-		all = append(all, product{p.Name, p.Programs, dumpers[p.Name], p.Marker, finders[p.Name]})
+		all = append(all, product{p.Name, p.Programs, p.Marker, finders[p.Name]})
 	}
 	return all
 }
@@ -90,20 +83,4 @@ func programOf(process string) (program, parent string) {
 		}
 	}
 	return program, parent
-}
-
-// mayBeIn is In, but also counts a dump in a hook or a script, and any dump of this machine if the server's address is unknown.
-func (s Server) mayBeIn(all []jobs.Job) bool {
-	_, found := s.In(all)
-	return found || slices.ContainsFunc(all, func(j jobs.Job) bool {
-		isLocalDump := s.isDumpedBy(j.Value("command")) && !namesRemoteHost(j.Values("command"))
-		isHandwrittenDump := s.Command == nil && isLocalDump
-		return s.isDumpedBy(j.Value("before")) || isHandwrittenDump || s.isDumpedByScript(j)
-	})
-}
-
-// isDumpedBy reports whether a command names a program that dumps this kind of server.
-func (s Server) isDumpedBy(command string) bool {
-	named := func(program string) bool { return strings.Contains(command, program) }
-	return slices.ContainsFunc(products(), func(p product) bool { return p.name == s.Product && slices.ContainsFunc(p.dumpers, named) })
 }

@@ -25,16 +25,16 @@ type Server struct {
 	Command   []string // dumps all its databases; nil if Obstacle says why there is none
 	Obstacle  error
 
-	trial string // the flag that leaves out the rows
+	trial  string   // the flag that leaves out the rows
+	maker  maker    // empty unless the product is MySQL
+	socket string   // MySQL's; empty if it is unknown
+	ports  []string // empty if they are unknown
 }
 
 var (
 	errApart    = errors.New("this machine has no socket of it, as with a container")
 	errNoRecipe = errors.New("setup cannot write a job for it")
 )
-
-// withHistory has MariaDB dump the earlier rows of system-versioned tables too.
-const withHistory = "--dump-history"
 
 // postgresIn returns no server unless one runs in the folder.
 func postgresIn(dir string) []Server {
@@ -52,6 +52,7 @@ func postgresIn(dir string) []Server {
 		s.Obstacle = errApart
 		return []Server{s}
 	}
+	s.ports = []string{fmt.Sprint(port)}
 	s.dumpWith([]string{"pg_dumpall"}, "--no-password", "--host="+host, fmt.Sprint("--port=", port))
 	if uid, _ := owner.Of(dir); uid != 0 && os.Geteuid() == 0 && s.Command != nil { // PostgreSQL lets its own user in, and not root
 		u, unknown := user.LookupId(strconv.Itoa(uid))
@@ -68,20 +69,21 @@ func mysqlIn(dir string) []Server {
 	if !running {
 		return nil
 	}
-	s := Server{Product: "MySQL", Dir: dir, LoginFile: "~/.my.cnf", trial: "--no-data"}
+	s := Server{Product: "MySQL", Dir: dir, LoginFile: "~/.my.cnf", trial: "--no-data", maker: makerOf(process, dir)}
 	flags := []string{"--single-transaction", "--routines", "--events", "--hex-blob", "--max-allowed-packet=1G", "--all-databases"}
 	if process != "" {
-		socket := socketOf(process)
-		if socket == "" {
+		s.socket = socketOf(process)
+		if s.socket == "" {
 			s.Obstacle = errApart
 			return []Server{s}
 		}
-		flags = append(flags, "--protocol=socket", "--socket="+socket)
+		flags = append(flags, "--protocol=socket", "--socket="+s.socket)
+		s.ports = portsOf(process)
 	}
-	s.dumpWith([]string{"mariadb-dump", "mysqldump"}, flags...)
-	if s.Command != nil && strings.HasPrefix(filepath.Base(s.Command[0]), "mariadb-dump") {
-		s.Command = append(s.Command, withHistory)
+	if s.maker == mariaDB {
+		flags = append(flags, withHistory)
 	}
+	s.dumpWith(s.maker.programs(), flags...)
 	return []Server{s}
 }
 
@@ -99,6 +101,7 @@ func (s *Server) dumpWith(programs []string, flags ...string) {
 // Try dumps the definitions of all tables, which takes the same login as the dump itself. Dir is the job's folder.
 // It returns the server with the command that works: MariaDB can dump history only from 10.11 on, and not of every table.
 func (s Server) Try(ctx context.Context, dir string) (Server, error) {
+	s = s.withOwnProgram(ctx)
 	err := s.try(ctx, dir)
 	if err != nil && slices.Contains(s.Command, withHistory) && strings.Contains(err.Error(), withHistory) {
 		s.Command = slices.DeleteFunc(slices.Clone(s.Command), func(word string) bool { return word == withHistory })
