@@ -13,7 +13,8 @@ import (
 const EnvAuthority = "AWS_CA_BUNDLE"
 
 const (
-	// envSystemAuthority is OpenSSL's name for it, which Go obeys on Linux only.
+	// envSystemAuthority is OpenSSL's name for it, which Go obeys beside the system's folders of certificates.
+	// On macOS and Windows the program has Go ignore it, since it would replace all of the system's authorities.
 	envSystemAuthority = "SSL_CERT_FILE"
 	maxAuthority       = 1 << 20 // Debian's bundle of all public authorities has 220 KB
 	maxKeptWhole       = 16 << 10
