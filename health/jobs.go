@@ -75,7 +75,7 @@ func JobNext(s jobs.State) string {
 		return "the job is no longer in " + s.File + ", so end it: holdfast schedule remove " + s.Name
 	}
 	run := "holdfast run " + s.Name + " --config " + shell.Quote(s.File)
-	if s.AfterDue {
+	if len(s.DueHooks) > 0 {
 		return run + " --finish && " + run
 	}
 	return run
@@ -99,8 +99,8 @@ func JobText(s jobs.State) string {
 	case jobs.OK:
 		text += " succeeded at " + at(s.Ended)
 	}
-	if s.AfterDue {
-		text += "; its after hook may not have run"
+	if len(s.DueHooks) > 0 {
+		text += "; its " + string(s.DueHooks[0]) + " hook may not have run"
 	}
 	if s.Open {
 		text += "; running since " + at(s.Started)

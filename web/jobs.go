@@ -31,7 +31,7 @@ type jobView struct {
 	Log   []jobs.Logged
 	Task  *taskView // its last run from this page
 
-	hasAfterHook bool
+	mayUnmount bool
 }
 
 // recordedJobs returns the jobs that have run or are installed, and may be of a vault.
@@ -78,7 +78,7 @@ func (s *Server) jobsOf(v *vaultState) jobsView {
 		}
 		if i >= 0 {
 			view.Jobs[i].Paths = slices.Concat(j.Values("paths"), j.Values("stdin-name"))
-			view.Jobs[i].hasAfterHook = j.Value("after") != ""
+			view.Jobs[i].mayUnmount = j.CleansUp()
 			view.Jobs[i].Edits = jobButtons(v, j)
 		}
 	}
@@ -140,7 +140,7 @@ func (s *Server) runJob(ctx context.Context, t *task, j jobView) concern {
 		return concern{}
 	}
 	defer t.vault.changed()
-	if j.hasAfterHook && s.usesStore(t.vault) {
+	if j.mayUnmount && s.usesStore(t.vault) {
 		defer s.lendStore()()
 	}
 	if heard, err := s.converse(t, "", "run", "--config="+cmp.Or(j.File, s.cfg.JobsFile), "--", j.Name); err != nil {

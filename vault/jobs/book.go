@@ -134,7 +134,7 @@ func (b Book) SetStranded(job string, ids []string) error {
 
 // Remove drops a job's records, and so its alarms. The locks stay: a run may hold them.
 func (b Book) Remove(job string) (failed error) {
-	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, unmountedFile, lateFile, retryFile, afterDueFile, logFile, setupFile} {
+	for _, file := range []string{timerFile, runsFile, markFile, toldFile, blockedFile, strandedFile, undumpedFile, unmountedFile, lateFile, retryFile, dueFile(After), dueFile(Unmount), logFile, setupFile} {
 		if err := linkguard.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, err)
 		}
@@ -143,7 +143,7 @@ func (b Book) Remove(job string) (failed error) {
 }
 
 func (b Book) lock(job string) *lockfile.Lock {
-	return b.lockNamed(job, lockFile)
+	return lockfile.New(filepath.Join(b.dir, job, lockFile))
 }
 
 // Run is a run that has begun. The system frees its lock when the process ends, which is how a killed one shows.
@@ -167,7 +167,9 @@ func (b Book) Begin(job string, now time.Time) (*Run, error) {
 	if errors.Is(noLock, context.DeadlineExceeded) {
 		return nil, ErrRunning
 	}
-	_ = linkguard.Remove(b.afterDue(job)) // an earlier run may have left it
+	for _, hook := range closingHooks() {
+		_ = linkguard.Remove(b.duePath(job, hook)) // an earlier run may have left it
+	}
 	unread := b.read(job, runsFile, &r.runs)
 	if r.runs.Open {
 		b.closeKilled(job, &r.runs)

@@ -21,8 +21,6 @@ type Job struct {
 	Schedule   Schedule      // zero if it has none
 	Timeout    time.Duration // zero for no limit
 	settings   map[string]Setting
-
-	afterPath string // the after hook's PATH; empty for that of this process
 }
 
 // Setting is a key's value in force.

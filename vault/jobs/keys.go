@@ -91,10 +91,14 @@ func keys() []key {
 		{name: "retry-lock", shared: true, preset: "2h"},
 		// How long a run may take. Default: unlimited.
 		{name: "timeout", shared: true},
+		// Shell commands that mount a disk, and run first of all; see docs/guides/jobs.md#a-disk-that-the-hooks-mount.
+		{name: "mount"},
 		// Shell commands that run before the backup; see docs/guides/jobs.md#hooks.
 		{name: "before"},
 		// Shell commands that run after it, also if it has failed.
 		{name: "after"},
+		// Shell commands that run last, once the job has let go of its disks, also if it has failed.
+		{name: "unmount"},
 		// Whether handwritten commands are stored in the vault whole, with any password in them; see docs/guides/recovery.md.
 		{name: "commands-in-vault", form: boolean, shared: true},
 		// Keep this many of the newest snapshots; see docs/guides/deleting.md.

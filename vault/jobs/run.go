@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 )
 
-// afterLimit is how long the after hook may take. It also runs when the job's own time is over.
+// afterLimit is how long the hooks after and unmount may each take. They also run when the job's own time is over.
 const afterLimit = 15 * time.Minute
 
 // StopLimit is how long a scheduler must wait for a run that it stops: for a checkpoint, the after hook and the alarm.
@@ -25,7 +26,7 @@ var (
 // HookError is an ErrHook with the hook's name.
 type HookError struct {
 	error
-	Name string // before or after
+	Name Hook
 }
 
 func (e HookError) Unwrap() error { return e.error }
@@ -48,68 +49,107 @@ type Steps struct {
 	Backup, Forget func(ctx context.Context) error
 }
 
-// Run takes the steps in order. The after hook runs whatever came before: it restarts what was stopped.
+// Run takes the steps in order. The hooks after and unmount run whatever came before: they undo the other two.
 func (j Job) Run(ctx context.Context, s Steps) error {
-	ctx, cancel := j.limited(ctx)
-	defer cancel()
-	after := func(ctx context.Context, e Ending) error {
-		return withinAfterLimit(ctx, func(ctx context.Context, _ func(func())) error {
-			return s.Shell(ctx, j.Value("after"), j.afterEnv(e.result()))
-		})
-	}
-	return j.run(ctx, hooks{s.Shell, after}, s.Backup, s.Forget)
+	inShell := func(ctx context.Context, h Hook, env []string) error { return s.Shell(ctx, j.Text(h), env) }
+	return j.run(ctx, j.deadline(), hooks{inShell, inShell}, Work{Backup: s.Backup, Forget: s.Forget})
 }
 
-// hooks run a job's two shell commands. Each is called only if the job has that command.
+// hooks run a job's shell commands. Each is called only for a hook that the job has.
 type hooks struct {
-	before func(ctx context.Context, command string, env []string) error
-	after  func(ctx context.Context, e Ending) error
+	open, close func(ctx context.Context, h Hook, env []string) error
 }
 
-// SPEC: They are skipped if a hook or the backup has failed, unless the backup only lacks files that it could not read,
-// or a sound copy of a database.
-func (j Job) run(ctx context.Context, h hooks, backup, forget func(context.Context) error) error {
-	err := j.timedOut(ctx, unlessPanic(func() error {
-		if before := j.Value("before"); before != "" {
-			if err := h.before(ctx, before, j.hookEnv()); err != nil {
-				return hookError("before", err, ctx.Err())
-			}
-		}
-		return backup(ctx)
-	}))
-	isSaved := err == nil || errors.As(err, new(UnreadError))
-	keep := sync.OnceValue(func() error {
-		if !isSaved || !j.Keeps() {
+// run holds the order of a job's steps. End is the deadline of those up to the keep rules.
+//
+// SPEC: A run takes these steps: `mount`, `before`, the backup, `after`, the keep rules, the rest of its work on the disks, and `unmount`.
+func (j Job) run(ctx context.Context, end time.Time, h hooks, w Work) error {
+	limited, cancel := until(ctx, end)
+	defer cancel()
+	failure := j.timedOut(limited, unlessPanic(func() error { return j.backUp(limited, h, w) }))
+	keep := sync.OnceValue(func() error { return j.keep(limited, w, failure) })
+	letGo := func() error {
+		if w.Disks == nil {
 			return nil
 		}
-		return j.timedOut(ctx, unlessPanic(func() error { return forget(ctx) }))
-	})
-	if j.Value("after") != "" {
-		if failed := h.after(ctx, Ending{Failure: err, Keep: func() { _ = keep() }}); failed != nil {
-			return errors.Join(err, AfterError{failed})
+		return unlessPanic(func() error { w.Disks.LetGo(ctx, failure); return nil })
+	}
+	var unkept, fault error
+	if j.mayUnmountInAfter() && w.Disks != nil && w.Disks.GoInAfter(ctx) {
+		unkept = keep()
+		fault = letGo()
+	}
+	afterFailed := j.runClosing(ctx, h, After, failure)
+	if afterFailed == nil {
+		unkept = keep()
+	}
+	err := joinSome(unkept, failure, afterFailed, fault)
+	if j.Text(Unmount) == "" {
+		return err
+	}
+	err = joinSome(err, letGo())
+	return joinSome(err, j.runClosing(ctx, h, Unmount, err))
+}
+
+// mayUnmountInAfter reports whether the after hook is the job's last one.
+func (j Job) mayUnmountInAfter() bool { return j.Text(After) != "" && j.Text(Unmount) == "" }
+
+// joinSome is errors.Join, but returns a single error as it is.
+func joinSome(all ...error) error {
+	all = slices.DeleteFunc(all, func(err error) bool { return err == nil })
+	if len(all) == 1 {
+		return all[0]
+	}
+	return errors.Join(all...)
+}
+
+func (j Job) backUp(ctx context.Context, h hooks, w Work) error {
+	for _, hook := range []Hook{Mount, Before} {
+		if j.Text(hook) == "" {
+			continue
+		}
+		if err := h.open(ctx, hook, j.hookEnv()); err != nil {
+			return hookError(hook, err, ctx.Err())
 		}
 	}
-	if failed := keep(); failed != nil {
-		return errors.Join(fmt.Errorf("the backup is saved, but its keep rules failed: %w", failed), err)
+	return w.Backup(ctx)
+}
+
+// keep applies the keep rules, given the failure of the backup or of a hook before it.
+//
+// SPEC: They are skipped if a hook or the backup has failed, unless the backup only lacks files that it could not read,
+// or a sound copy of a database.
+func (j Job) keep(ctx context.Context, w Work, failure error) error {
+	isSaved := failure == nil || errors.As(failure, new(UnreadError))
+	if !isSaved || !j.Keeps() {
+		return nil
+	}
+	if err := j.timedOut(ctx, unlessPanic(func() error { return w.Forget(ctx) })); err != nil {
+		return fmt.Errorf("the backup is saved, but its keep rules failed: %w", err)
+	}
+	return nil
+}
+
+// runClosing runs after or unmount if the job has it, even if ctx has ended. Failure is that of the run so far.
+func (j Job) runClosing(ctx context.Context, h hooks, hook Hook, failure error) error {
+	if j.Text(hook) == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterLimit)
+	defer cancel()
+	result := OK
+	if failure != nil {
+		result = Failed
+	}
+	err := h.close(ctx, hook, j.closingEnv(result))
+	err = hookError(hook, err, ctx.Err())
+	if err != nil && hook == After {
+		return AfterError{err}
 	}
 	return err
 }
 
-// withinAfterLimit runs the after hook, even if ctx has ended. The time of work that is given to aside does not count.
-func withinAfterLimit(ctx context.Context, hook func(ctx context.Context, aside func(work func())) error) error {
-	ctx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	defer cancel(nil)
-	limit := time.AfterFunc(afterLimit, func() { cancel(context.DeadlineExceeded) })
-	defer limit.Stop()
-	err := hook(ctx, func(work func()) {
-		limit.Stop()
-		defer limit.Reset(afterLimit)
-		work()
-	})
-	return hookError("after", err, context.Cause(ctx))
-}
-
-// The variables of hooks. Only the after hook has the result.
+// The variables of hooks. Only after and unmount have the result.
 const (
 	EnvJob    = "HOLDFAST_JOB"
 	EnvResult = "HOLDFAST_JOB_RESULT"
@@ -117,16 +157,10 @@ const (
 
 func (j Job) hookEnv() []string { return []string{EnvJob + "=" + j.Name} }
 
-func (j Job) afterEnv(r Result) []string {
-	env := append(j.hookEnv(), EnvResult+"="+string(r))
-	if j.afterPath != "" {
-		env = append(env, "PATH="+j.afterPath)
-	}
-	return env
-}
+func (j Job) closingEnv(r Result) []string { return append(j.hookEnv(), EnvResult+"="+string(r)) }
 
 // hookError takes the hook's error, and that of its context.
-func hookError(name string, err, ended error) error {
+func hookError(name Hook, err, ended error) error {
 	if err == nil {
 		return nil
 	}
@@ -143,11 +177,19 @@ func unlessPanic(do func() error) (err error) {
 	return do()
 }
 
-func (j Job) limited(ctx context.Context) (context.Context, context.CancelFunc) {
+// deadline returns when a run that begins now has had its time; zero if it has no limit.
+func (j Job) deadline() time.Time {
 	if j.Timeout > 0 {
-		return context.WithTimeoutCause(ctx, j.Timeout, ErrTimeout)
+		return time.Now().Add(j.Timeout)
 	}
-	return ctx, func() {}
+	return time.Time{}
+}
+
+func until(ctx context.Context, deadline time.Time) (context.Context, context.CancelFunc) {
+	if deadline.IsZero() {
+		return ctx, func() {}
+	}
+	return context.WithDeadlineCause(ctx, deadline, ErrTimeout)
 }
 
 func (j Job) timedOut(ctx context.Context, err error) error {

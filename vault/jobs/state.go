@@ -36,7 +36,7 @@ type State struct {
 	Stranded  []string // see Book.SetStranded
 	Undumped  []Server // see Book.SetUndumped
 	Unmounted []string // see Book.SetUnmounted
-	AfterDue  bool     // the last run was killed between its hooks; see Book.Finish
+	DueHooks  []Hook   // those that the last run was killed before; see Book.Finish
 
 	// Reconfigured says that the job's file has changed since Stranded was recorded, so its rules may keep those now.
 	Reconfigured bool
@@ -75,7 +75,9 @@ func (b Book) State(job string, now time.Time) (s State, known bool) {
 	_ = b.read(job, unmountedFile, &s.Unmounted) // the next run writes it again
 	_ = b.read(job, blockedFile, &s.blocked)     // the next blocked start writes it again
 	s.Reconfigured = len(s.Stranded) > 0 && isNewer(s.File, filepath.Join(b.dir, job, strandedFile))
-	s.AfterDue = !s.Open && b.owesAfter(job)
+	if !s.Open {
+		s.DueHooks = b.dueHooks(job)
+	}
 	return s, s.Unread != nil || s.File != "" || !s.Schedule.IsZero() || !s.Started.IsZero()
 }
 

@@ -14,8 +14,11 @@ func (s Setting) IsOwn() bool { return s.place > 0 }
 func (s Setting) IsDefault() bool { return s.Origin == "default" }
 
 // IsCommand reports whether the setting is run.
-func (s Setting) IsCommand() bool {
-	return slices.Contains([]string{"command", "before", "after", "notify.exec"}, s.key.name)
+func (s Setting) IsCommand() bool { return TakesCommand(s.key.name) }
+
+// TakesCommand reports whether a key's value is run.
+func TakesCommand(name string) bool {
+	return slices.Contains([]string{"command", "mount", "before", "after", "unmount", "notify.exec"}, name)
 }
 
 // IsURL reports whether the setting is a URL, which may hold a secret.

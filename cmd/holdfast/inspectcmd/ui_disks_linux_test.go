@@ -94,8 +94,8 @@ func (p *person) unmountsBetweenRuns(store, inside string) {
 	file, job := filepath.Join(p.home, "holdfast.toml"), p.text("#jobs h2 bdi")
 	p.write(file, fmt.Appendf(nil, `[jobs.%[3]s]
 paths = [%[1]q]
-before = "[ -d %[2]s ] || mv %[2]s.away %[2]s"
-after = "holdfast store stop && mv %[2]s %[2]s.away"
+mount = "[ -d %[2]s ] || mv %[2]s.away %[2]s"
+unmount = "mv %[2]s %[2]s.away"
 `, filepath.Join(p.user, "shop"), store, job))
 	for range 2 {
 		p.backsUp("The run has succeeded")

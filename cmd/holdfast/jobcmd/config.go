@@ -32,8 +32,8 @@ jobs; watch and drill read [notify].
   schedule = "daily 03:30"
   keep = { daily = 7, monthly = 12, hold = true }
 
-A job has paths, or a command (a list of words) with stdin-name. Other keys: schedule, tags, before,
-after, files-from, exclude, iexclude, exclude-file, exclude-caches, exclude-if-present,
+A job has paths, or a command (a list of words) with stdin-name. Other keys: schedule, tags, mount,
+before, after, unmount, files-from, exclude, iexclude, exclude-file, exclude-caches, exclude-if-present,
 ignore-file, one-file-system, allow-empty, force and metrics-textfile.
 
 schedule takes times such as "mon-fri 03:30, 15:30", a cron expression, or a list of these.

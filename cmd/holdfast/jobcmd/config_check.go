@@ -110,8 +110,8 @@ func checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
 		found = append(found, workdir.AsGiven(err, path))
 	}
 	for _, err := range found {
-		if errors.Is(err, fs.ErrNotExist) && j.Value("before") != "" {
-			a.Warn("job %s: %v; the job fails unless its before hook creates that", j.Name, err)
+		if errors.Is(err, fs.ErrNotExist) && j.Prepares() {
+			a.Warn("job %s: %v; the job fails unless its %s hook creates that", j.Name, err, firstHook(j))
 			continue
 		}
 		failed = errors.Join(failed, err)
@@ -121,4 +121,12 @@ func checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
 
 func misconfigured(j jobs.Job, err error) error {
 	return exit.WithHint(fmt.Errorf("job %s: %s", j.Name, jobs.Redact(err.Error())), exit.Config, "correct "+j.File+", then run holdfast config check")
+}
+
+// firstHook is for a job that has a hook before its backup.
+func firstHook(j jobs.Job) jobs.Hook {
+	if j.Text(jobs.Mount) != "" {
+		return jobs.Mount
+	}
+	return jobs.Before
 }

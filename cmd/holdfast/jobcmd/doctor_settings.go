@@ -1,7 +1,6 @@
 package jobcmd
 
 import (
-	"slices"
 	"strings"
 
 	"holdfast/health"
@@ -9,6 +8,7 @@ import (
 	"holdfast/node"
 	"holdfast/recovery/resume"
 	"holdfast/recovery/settings"
+	"holdfast/vault/jobs"
 )
 
 // notResumed names what a lost machine did, and this one does not.
@@ -53,7 +53,7 @@ func (e *examination) withheld(keys settings.Keys, ofJob string, hasChosen bool)
 		result, hint = node.Good, ""
 	}
 	for _, k := range keys {
-		if k.Withheld && slices.Contains([]string{"command", "before", "after", "notify.exec"}, k.Name) {
+		if k.Withheld && jobs.TakesCommand(k.Name) {
 			e.note(result, "settings", hint, "a new machine will ask for %s%s%s: it may hold a secret, so the vault does not store it",
 				k.Name, ofJob, prose.Mark(len(k.Values) > 0, " ("+strings.Join(k.Values, " ")+" ...)"))
 		}

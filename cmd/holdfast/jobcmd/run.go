@@ -34,6 +34,7 @@ func RunCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "run [JOB]", Short: "run a job of holdfast.toml", GroupID: cli.GroupMerchant, Args: cli.Between(0, 1),
 		Long: "Runs the job's before hook, its backup, its after hook and, if these succeeded, its keep rules.\n" +
+			"Its mount hook comes first of all. Its unmount hook comes last, when the job has let go of its disks.\n" +
 			"A failure is sent to the job's notify routes, and shows in holdfast status until a run succeeds.\n" +
 			"The vault's requests to delete and other news are sent after the run, and its off-site copies follow.\n" +
 			"A file's only job needs no name. holdfast config --help describes the file.\n\n" +
@@ -61,7 +62,7 @@ func RunCommand(a *cli.App) *cobra.Command {
 	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show what would be backed up and deleted; run no hook and no dump")
 	c.Flags().CountVarP(&a.Verbose, "verbose", "v", "with --dry-run, list each path that would be taken or left out")
 	c.Flags().Bool("allow-empty", false, "accept an empty dump, and folders that held files and are now empty, in this run")
-	c.Flags().BoolVar(&finish, "finish", false, "only run the after hook, and only if the last run was killed before it; timers do this")
+	c.Flags().BoolVar(&finish, "finish", false, "only run the hooks after and unmount, and only if the last run was killed before them; timers do this")
 	unattended.WaitFlag(c, &wait)
 	ConfigFlag(c)
 	a.LineFlags(c)
@@ -156,7 +157,7 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 	return recordRun(ctx, a, f.book, s, jobs.Recording{
 		Counts: counts, Work: func() error { return runJob(o.withPriority(ctx, j), a, f.book, j, counts) },
 		Await: func() {
-			if o.wait <= 0 || watchStore(a, f.book, j).mayMount() {
+			if o.wait <= 0 || followDisks(a, f.book, j).mayMount() {
 				return
 			}
 			defer thisstore.Release(ctx)                 // while this job waits for its turn, another may have to stop the store
@@ -298,28 +299,33 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 	if ownVault && !j.Keeps() {
 		a.Stranded(nil)
 	}
-	disks := watchDisks(a, j)
-	defer disks.warnOfMissed()
-	if j.Value("before") != "" { // it may leave a program running
+	copies := watchDisks(a, j)
+	defer copies.warnOfMissed()
+	if j.Prepares() { // it may leave a program running
 		a.ShareTerminal()
 	}
-	store := watchStore(a, book, j)
-	err = book.Perform(ctx, store.prepared(j), store.steps(ctx, jobs.Work{
+	disks := followDisks(a, book, j)
+	err = book.Perform(ctx, j, jobs.Work{
 		Turn: func(ctx context.Context) (func(), error) { return keepTurn(ctx, a, j) },
 		Backup: func(ctx context.Context) error {
-			defer disks.release(ctx)
+			defer copies.release(ctx)
 			return backupcmd.ForJob(ctx, a, j, false)
 		},
 		Forget: func(ctx context.Context) error {
 			if isMoving { // the history is not there yet
 				return nil
 			}
+			if len(disks.gone()) > 0 {
+				a.Warn("the keep rules of job %s wait for its next run, because its after hook has unmounted the store's disk", j.Name)
+				return nil
+			}
 			return applyRules(ctx, a, j, ownVault)
 		},
-	}))
-	store.record(err)
+		Disks: disks, Finisher: disks.finisher(),
+	})
+	disks.record(err)
 	if err != nil {
-		return store.explain(explainRun(ctx, a, j, err))
+		return disks.explain(explainRun(ctx, a, j, err))
 	}
 	if ownVault {
 		pingJob(ctx, a, j, "notify.ping-success")

@@ -2,20 +2,17 @@ package jobcmd
 
 import (
 	"context"
-	"runtime"
 	"slices"
 	"time"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
 	"holdfast/offsite/destination"
 	"holdfast/vault/jobs"
 )
 
-// This file holds the rule for a copy's disk that a job's hooks mount and unmount. The after hook may also restart
-// a service, so only its author can say where in it the copy is updated.
+// This file holds the rule for a copy's disk that the hooks before and after mount and unmount. The after hook may
+// also restart a service, so the job does not update the copy first. With the key unmount it does: see jobDisks.
 //
 // SPEC: A job updates the copies after its `after` hook, so that no stopped service waits for an upload.
 
@@ -37,7 +34,7 @@ func watchDisks(a *cli.App, j jobs.Job) *hookedDisks {
 	d := &hookedDisks{App: a, job: j}
 	h, noHome := cli.Home()
 	p, noVault := jobProfile(j)
-	if noHome == nil && noVault == nil && j.Value("after") != "" { // the backup reports those errors
+	if noHome == nil && noVault == nil && j.Text(jobs.After) != "" && j.Text(jobs.Unmount) == "" { // the backup reports those errors
 		d.vault, d.book = p.Name, destination.Open(h, p)
 		d.atStart = d.present()
 	}
@@ -77,8 +74,7 @@ func (d *hookedDisks) warnOfMissed() {
 		if err != nil || slices.Contains(now, id) || !r.Attempt.Before(d.backedUp) {
 			continue
 		}
-		line := shell.Words("holdfast", "offsite", "run", r.Address.String(), "--vault", d.vault, "--max-time", "10m")
 		d.Warn("the off-site copy %s was not updated, because the after hook of job %s has unmounted its disk first", r.Address, d.job.Name)
-		d.Warn("in that hook, start your services first, and put this line before the unmounting: %s", line+prose.Mark(runtime.GOOS != "windows", " || true"))
+		d.Warn("%s", moveToUnmount(d.job))
 	}
 }

@@ -9,30 +9,41 @@ import (
 	"holdfast/vault/jobs"
 )
 
-// finishJob runs the after hook of a job in a file, if its last run was killed before that.
+// finishJob runs the hooks after and unmount of a job in a file, if its last run was killed before them.
 func finishJob(ctx context.Context, a *cli.App, book jobs.Book, file, name string) error {
-	due, err := book.Finish(ctx, name, func() (jobs.Job, error) {
+	var disks *jobDisks
+	load := func() (jobs.Job, error) {
 		all, err := LoadJobs(file, []string{name})
 		if err != nil {
 			return jobs.Job{}, err
 		}
-		return watchStore(a, book, all[0]).prepared(all[0]), checkName(book, all[0])
-	})
-	if errors.Is(err, jobs.ErrHook) {
+		disks = followDisks(a, book, all[0])
+		return all[0], checkName(book, all[0])
+	}
+	due, err := book.Finish(ctx, name, load, func(next jobs.Hook) { disks.freeAfterKill(ctx, next) })
+	if disks != nil {
+		disks.record(jobs.ErrSignal)
+	}
+	switch {
+	case errors.As(err, new(jobs.AfterError)):
 		return exit.WithHint(err, exit.Failed, hintAfterFailed+name)
+	case errors.Is(err, jobs.ErrHook):
+		return exit.WithHint(err, exit.Failed, "if the disk is still mounted, unmount it; then: holdfast run "+name)
+	case err != nil:
+		return err
 	}
-	if due && err == nil {
-		a.Warn("the last run of job %s was killed; its after hook has now run", name)
+	for _, hook := range due {
+		a.Warn("the last run of job %s was killed; its %s hook has now run", name, hook)
 	}
-	return err
+	return nil
 }
 
-// finishKilledJobs makes up for the after hooks that a power cut has left undone. A failure stays in the job's alarm.
+// finishKilledJobs makes up for the hooks that a power cut has left undone. A failure stays in the job's alarm.
 //
 // SPEC: The next hourly check makes up for it
 func finishKilledJobs(ctx context.Context, a *cli.App, book jobs.Book) {
 	for _, s := range book.Look(a.Clock()) {
-		if !s.AfterDue {
+		if len(s.DueHooks) == 0 {
 			continue
 		}
 		if err := finishJob(ctx, a, book, s.File, s.Name); err != nil {

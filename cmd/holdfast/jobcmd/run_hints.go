@@ -53,7 +53,7 @@ func planForJob(j jobs.Job, err error) remedy.Plan {
 	case errors.Is(err, jobs.ErrHook):
 		first, _ := errors.AsType[jobs.HookError](err)
 		restart := prose.Mark(errors.As(err, new(jobs.AfterError)), "; start what the job has stopped")
-		return remedy.Plan{mend("fix what the " + first.Name + " hook reports, or " + edit("correct that hook") + restart)}
+		return remedy.Plan{mend("fix what the " + string(first.Name) + " hook reports, or " + edit("correct that hook") + restart)}
 	case errors.Is(err, jobs.ErrTimeout):
 		return remedy.Plan{mend(edit("raise timeout"))}
 	case errors.Is(err, local.ErrBusy):

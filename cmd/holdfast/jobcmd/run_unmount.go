@@ -4,147 +4,141 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/cmd/holdfast/unattended"
 	"holdfast/cmd/holdfast/watchcmd"
 	"holdfast/health/situation"
-	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/jobs"
 )
 
-// This file holds the rule for a disk of the store that a job's hooks mount and unmount. The only moment at which
-// the job's services run and its disk is there lies inside the after hook, so that hook has to wait for the job.
-//
-// SPEC: When the `after` hook runs `store stop`, or unmounts the store's disk, the job first finishes its work in the store.
+// This file holds what a job does before a hook unmounts a disk, and how it knows that the disk is the store's.
 
 // workAfterFailure is how long a drill and the copies may keep the alarm of a failed backup waiting.
 const workAfterFailure = 10 * time.Minute
 
-// storeDisks follows the disks of the store through one run of a job.
-type storeDisks struct {
+// jobDisks is the jobs.Disks of one run.
+type jobDisks struct {
 	*cli.App
-	job  jobs.Job
-	book jobs.Book
+	job     jobs.Job
+	book    jobs.Book
+	earlier jobs.State // the job's records at the start
 
-	began        time.Time
-	absent       []string // the folders that were not there at the start
-	atEnd        []string // those that were there when the backup ended
-	hasUnmounted bool     // in an earlier run
-	earlier      jobs.Mounting
-	isAnnounced  bool // the after hook has waited for the job
-	hasLetGo     bool
+	usesStore bool     // the job has hooks, and its vault is in this machine's store
+	absent    []string // the store's folders that were not there at the start
+	present   []string // those that were there at the last look before a hook
+	hasFreed  bool     // the run has stopped the store, or has tried to
 }
 
-// watchStore returns nil unless the job has hooks, and its vault uses this machine's store.
-func watchStore(a *cli.App, book jobs.Book, j jobs.Job) *storeDisks {
+func followDisks(a *cli.App, book jobs.Book, j jobs.Job) *jobDisks {
+	d := &jobDisks{App: a, job: j, book: book}
+	d.earlier, _ = book.State(j.Name, a.Clock())
 	h, noHome := cli.Home()
-	hasHooks := j.Value("before")+j.Value("after") != ""
-	if noHome != nil || !hasHooks || len(situation.OfProfile(h, j.Value("vault")).Folders) == 0 {
-		return nil
-	}
-	d := &storeDisks{App: a, job: j, book: book, began: a.Clock(), earlier: book.Mounting(j)}
-	d.atEnd, d.absent = thisstore.Look(a)
-	s, _ := book.State(j.Name, a.Clock())
-	d.hasUnmounted = len(s.Unmounted) > 0
+	hasHooks := j.Prepares() || j.CleansUp()
+	d.usesStore = noHome == nil && hasHooks && len(situation.OfProfile(h, j.Value("vault")).Folders) > 0
+	d.present, d.absent = d.look()
 	return d
 }
 
-// mayMount reports whether a wait for the store would be in vain before the job's first hook has run.
+func (d *jobDisks) look() (present, absent []string) {
+	if !d.usesStore {
+		return nil, nil
+	}
+	return thisstore.Look(d.App)
+}
+
+// isUntried reports whether the job's file has changed since its last success.
+func (d *jobDisks) isUntried() bool {
+	file, err := os.Stat(d.job.File)
+	return err == nil && file.ModTime().After(d.earlier.Succeeded)
+}
+
+// mayMount reports whether a wait for the store would be in vain before the job's hooks have run.
 //
-// SPEC: A job whose `before` hook may mount a missing disk does not wait for that disk.
-func (d *storeDisks) mayMount() bool {
-	if d == nil || len(d.absent) == 0 || d.job.Value("before") == "" {
+// SPEC: A job whose hook may mount a missing disk does not wait for that disk.
+func (d *jobDisks) mayMount() bool {
+	if len(d.absent) == 0 || !d.job.Prepares() {
 		return false
 	}
-	s, _ := d.book.State(d.job.Name, d.Clock())
-	file, err := os.Stat(d.job.File)
-	isUntried := err == nil && file.ModTime().After(s.Succeeded)
-	return d.earlier.Mounts || d.hasUnmounted || isUntried
+	return d.job.Text(jobs.Mount) != "" || len(d.earlier.Unmounted) > 0 || d.isUntried()
 }
 
-// wasMounted reports whether a folder that was missing at the start is among some.
-func (d *storeDisks) wasMounted(present []string) bool {
-	return slices.ContainsFunc(d.absent, func(path string) bool { return slices.Contains(present, path) })
+// storeComesAndGoes reports whether this run has mounted a disk of the store, or an earlier one has unmounted one.
+func (d *jobDisks) storeComesAndGoes() bool {
+	hasMounted := slices.ContainsFunc(d.absent, func(path string) bool { return slices.Contains(d.present, path) })
+	hasUnmounted := d.usesStore && len(d.earlier.Unmounted) > 0
+	return hasMounted || hasUnmounted
 }
 
-// diskNames returns all that umount may be given for the store's disks: the folders above its own, and their devices.
-func (d *storeDisks) diskNames() (names []string) {
-	for _, path := range slices.Concat(d.atEnd, d.absent) {
-		if plain, err := filepath.EvalSymlinks(path); err == nil {
-			path = plain
-		}
-		if device := mounts.SourceOf(path); filepath.IsAbs(device) {
-			names = append(names, device)
-		}
-		for ; path != filepath.Dir(path); path = filepath.Dir(path) {
-			names = append(names, path)
-		}
+// finisher returns jobs.Work.Finisher for a job that may have to free a disk.
+func (d *jobDisks) finisher() string {
+	mayFree := d.job.Text(jobs.Unmount) != "" || len(d.earlier.Unmounted) > 0
+	h, noHome := cli.Home()
+	if !mayFree || noHome != nil || d.Program == "" {
+		return ""
 	}
-	return names
+	return cli.EnvHome + "=" + shell.Quote(cli.Absolute(h.Dir)) + " " +
+		shell.Words(d.Program, "run", "--config", cli.Absolute(d.job.File), "--finish", "--", d.job.Name)
 }
 
-// prepared returns the job with an after hook that runs store stop before it unmounts a disk of the store.
-func (d *storeDisks) prepared(j jobs.Job) jobs.Job {
-	if d == nil || d.Program == "" || j.Value("after") == "" {
-		return j
+// GoInAfter implements jobs.Disks. If it is false, the run still ends its own use of the store, for a hook that stops it.
+//
+// SPEC: If `before` has mounted the store's disk and the job has no `unmount`, the job finishes its work there, and stops the store, before `after`.
+func (d *jobDisks) GoInAfter(ctx context.Context) bool {
+	d.present, _ = d.look()
+	if d.storeComesAndGoes() {
+		return true
 	}
-	h, _ := cli.Home() // watchStore has found it
-	stop := cli.EnvHome + "=" + shell.Quote(cli.Absolute(h.Dir)) + " " + shell.Words(d.Program, "store", "stop", "--quiet")
-	j, err := d.book.WrapUnmounting(j, d.diskNames(), stop)
+	thisstore.Release(ctx)
+	return false
+}
+
+// LetGo implements jobs.Disks.
+func (d *jobDisks) LetGo(ctx context.Context, failure error) {
+	d.present, _ = d.look()
+	hasNoStore := d.usesStore && len(d.present) == 0
+	if !hasNoStore && !cli.LacksNodes(failure) {
+		d.finishWork(ctx, failure)
+	}
+	// A stopped store pauses its checks, so it runs on once a success has shown that the disk is another.
+	d.free(ctx, d.storeComesAndGoes() || d.isUntried() || d.earlier.Error != "")
+}
+
+// freeAfterKill precedes a hook that a killed run has left undone.
+func (d *jobDisks) freeAfterKill(ctx context.Context, next jobs.Hook) {
+	goesInAfter := d.job.Text(jobs.Unmount) == "" && d.storeComesAndGoes()
+	if next == jobs.Unmount || goesInAfter {
+		d.free(ctx, true)
+	}
+}
+
+// free interrupts the off-site runs, which may use any disk, and stops the store if that is wanted.
+func (d *jobDisks) free(ctx context.Context, withStore bool) {
+	ctx = context.WithoutCancel(ctx)
+	var err error
+	if withStore && len(d.present) > 0 {
+		d.hasFreed = true
+		err = thisstore.Stop(ctx, d.App)
+	} else {
+		_, err = unattended.StopOffsite(ctx, d.App, unattended.ShortRun)
+	}
 	if err != nil {
-		d.Warn("job %s: %v", j.Name, err)
-	}
-	return j
-}
-
-// steps adds to a job's work what lets its after hook unmount a disk.
-func (d *storeDisks) steps(ctx context.Context, w jobs.Work) jobs.Work {
-	if d == nil {
-		return w
-	}
-	w.BeforeAfter = func(e jobs.Ending) {
-		d.atEnd, _ = thisstore.Look(d.App)
-		isMounted := d.wasMounted(d.atEnd)
-		if isMounted {
-			d.prepared(d.job) // its device is known only now
-		}
-		if comesAndGoes := isMounted || d.hasUnmounted; comesAndGoes && d.earlier.Unmount != jobs.Announced {
-			d.letGoEarly(ctx, e)
-		}
-	}
-	w.OnStop = func(e jobs.Ending) { d.finish(ctx, e) }
-	return w
-}
-
-// letGoEarly is for a hook that may take the disk without waiting. It does nothing slow, since services are still stopped.
-func (d *storeDisks) letGoEarly(ctx context.Context, e jobs.Ending) {
-	d.hasLetGo = true
-	e.Keep()
-	if d.earlier.Unmount == jobs.Unannounced && d.isReached(ctx, e) { // otherwise the news should follow the drill
-		d.sendNews(ctx)
-	}
-	if err := thisstore.Stop(context.WithoutCancel(ctx), d.App); err != nil {
-		d.Warn("job %s cannot stop the store before its after hook: %v", d.job.Name, err)
+		d.Warn("job %s cannot let go of its disks: %v", d.job.Name, err)
 	}
 }
 
-// finish does what otherwise follows the after hook or needs the disk between runs, and ends the run's use of the store.
-func (d *storeDisks) finish(ctx context.Context, e jobs.Ending) {
-	defer thisstore.Release(ctx)
-	d.hasLetGo = true
-	d.isAnnounced = true
-	e.Keep()
-	if !d.isReached(ctx, e) {
+// finishWork does what otherwise follows the run, or needs the store between runs.
+func (d *jobDisks) finishWork(ctx context.Context, failure error) {
+	if ctx.Err() != nil {
 		return
 	}
 	limited := ctx
-	if e.Failure != nil {
+	if failure != nil {
 		var cancel context.CancelFunc
 		limited, cancel = context.WithTimeout(ctx, workAfterFailure)
 		defer cancel()
@@ -153,23 +147,14 @@ func (d *storeDisks) finish(ctx context.Context, e jobs.Ending) {
 	if err := watchcmd.RunWaitingDrill(limited, d.App, d.job.Name, s.Vault); err != nil {
 		d.Warn("job %s: %v", s.Name, err)
 	}
-	d.sendNews(ctx) // after the drill, which would else be called overdue
+	if err := forwardNews(ctx, d.App, d.book, s); err != nil { // after the drill, which would else be called overdue
+		d.Warn("job %s: %v", s.Name, err)
+	}
 	copyAfterRun(limited, d.App, d.book, d.dueFirst(s))
 }
 
-func (d *storeDisks) isReached(ctx context.Context, e jobs.Ending) bool {
-	return !cli.LacksNodes(e.Failure) && len(d.atEnd) > 0 && ctx.Err() == nil
-}
-
-func (d *storeDisks) sendNews(ctx context.Context) {
-	s, _ := d.book.State(d.job.Name, d.Clock())
-	if err := forwardNews(ctx, d.App, d.book, s); err != nil {
-		d.Warn("job %s: %v", s.Name, err)
-	}
-}
-
 // dueFirst returns a job's state with the schedule of the vault's job that is due first, which waits for this one.
-func (d *storeDisks) dueFirst(s jobs.State) jobs.State {
+func (d *jobDisks) dueFirst(s jobs.State) jobs.State {
 	for _, other := range d.book.Look(s.Now) {
 		if other.Vault != s.Vault || other.Schedule.IsZero() {
 			continue
@@ -181,55 +166,47 @@ func (d *storeDisks) dueFirst(s jobs.State) jobs.State {
 	return s
 }
 
-// record notes what the hooks have done with the folders. A failed run ends no earlier note of one that has gone.
-func (d *storeDisks) record(failure error) {
-	if d == nil {
+// gone returns the store's folders that a hook has taken away. Unless the store was stopped for that, it is a fault.
+func (d *jobDisks) gone() []string {
+	if len(d.present) == 0 {
+		return nil
+	}
+	store, homeless := thisstore.Of(d.App)
+	isStopped := homeless == nil && store.Rests()
+	if !d.hasFreed && !isStopped {
+		return nil
+	}
+	_, absent := d.look()
+	return slices.DeleteFunc(absent, func(path string) bool { return !slices.Contains(d.present, path) })
+}
+
+// record notes the folders that have gone. A failed run ends no earlier note of one.
+func (d *jobDisks) record(failure error) {
+	gone := d.gone()
+	if len(gone) == 0 && failure != nil {
 		return
 	}
-	present, absent := thisstore.Look(d.App)
-	gone := slices.DeleteFunc(absent, func(path string) bool { return !d.hasLetGo || !slices.Contains(d.atEnd, path) })
-	seen := jobs.Mounting{Mounts: d.earlier.Mounts || d.wasMounted(slices.Concat(d.atEnd, present))}
-	switch {
-	case d.isAnnounced:
-		seen.Unmount = jobs.Announced
-	case len(gone) > 0:
-		seen.Unmount = jobs.Unannounced
-		d.warnOfUnfinished()
-	}
-	err := d.book.SetMounting(d.job, seen)
-	if len(gone) > 0 || failure == nil {
-		err = errors.Join(err, d.book.SetUnmounted(d.job.Name, gone))
-	}
-	if err != nil {
+	if err := d.book.SetUnmounted(d.job.Name, gone); err != nil {
 		d.Warn("job %s: %v", d.job.Name, err)
 	}
 }
 
-// warnOfUnfinished names the work for which the after hook has not waited.
-func (d *storeDisks) warnOfUnfinished() {
-	var missed []string
-	vault := jobSetup(d.job).Vault
-	if hasStaleCopy(vault, d.began) {
-		missed = append(missed, "the off-site copy was not updated")
-	}
-	if _, waits := d.book.WaitingDrill(vault); waits {
-		missed = append(missed, "no drill can run")
-	}
-	if len(missed) > 0 {
-		d.Warn("%s, because the after hook of job %s has unmounted the store's disk first", strings.Join(missed, " and "), d.job.Name)
-		d.Warn("in that hook, start your services first, and put this line before the unmounting: holdfast store stop")
-	}
-}
-
-// explain adds the likely cause to the failure of an after hook that unmounts something.
-func (d *storeDisks) explain(err error) error {
-	after, hasFailed := errors.AsType[jobs.AfterError](err)
-	if d == nil || !hasFailed || !strings.Contains(hookOutput(after), "busy") {
+// explain adds the likely cause to the failure of a hook that unmounts something.
+func (d *jobDisks) explain(err error) error {
+	if !d.usesStore || !strings.Contains(hookOutput(err), "busy") {
 		return err
 	}
-	step := "if it unmounts the store's disk, put this line before that: holdfast store stop"
-	if d.hasLetGo {
-		step = "a disk cannot be unmounted while a gateway, the page or another program uses the store"
+	switch failed, _ := errors.AsType[jobs.HookError](err); {
+	case failed.Name != jobs.After && failed.Name != jobs.Unmount:
+		return err
+	case d.hasFreed:
+		return cli.MoreHint{Err: err, Text: "a disk cannot be unmounted while a gateway, the page or another program uses the store"}
+	case failed.Name == jobs.After:
+		return cli.MoreHint{Err: err, Text: "if it unmounts the store's disk, " + moveToUnmount(d.job)}
 	}
-	return cli.MoreHint{Err: err, Text: step}
+	return err
+}
+
+func moveToUnmount(j jobs.Job) string {
+	return "move the unmounting from after to the key unmount in " + j.File
 }

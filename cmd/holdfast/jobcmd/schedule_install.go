@@ -119,7 +119,7 @@ func InstallJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job
 	}
 	for _, j := range all {
 		if f.Scheduler != noScheduler {
-			unattended.WarnUnkept(a, j.Value("before"), j.Value("after"), j.Value("command"), j.Value("notify.exec"))
+			unattended.WarnUnkept(a, j.Text(jobs.Mount), j.Text(jobs.Before), j.Text(jobs.After), j.Text(jobs.Unmount), j.Value("command"), j.Value("notify.exec"))
 		}
 		err := installTimer(ctx, a, jobTimer(j, f), f)
 		if err == nil && !f.Dry {

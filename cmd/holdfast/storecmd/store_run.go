@@ -12,7 +12,6 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/visible"
-	"holdfast/vault/jobs"
 )
 
 func runCommand(a *cli.App) *cobra.Command {
@@ -40,13 +39,9 @@ func stopCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "stop", Short: "stop the store's nodes, as before unplugging a disk", Args: cli.Exactly(0),
 		Long: "The next command that needs the nodes starts them again, and so does a scheduled backup.\n" +
-			"An off-site run gets 10 seconds to finish. It is then interrupted, and resumes later.\n" +
-			"In a job's after hook, it first waits for that job's keep rules and off-site copies.",
+			"An off-site run gets 10 seconds to finish. It is then interrupted, and resumes later.",
 		Example: "  holdfast store stop",
-		RunE: onStore(a, func(ctx context.Context, m *machine, _ []string) error {
-			if err := awaitJob(ctx, m.store.Home); err != nil {
-				return err
-			}
+		RunE: onStore(a, func(ctx context.Context, _ *machine, _ []string) error {
 			if err := thisstore.Stop(ctx, a); err != nil {
 				return err
 			}
@@ -60,14 +55,6 @@ func stopCommand(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&remove, "remove-service", false, "also remove the service that starts them after a reboot")
 	c.Flags().BoolVar(&ofUser, "user", os.Geteuid() != 0, "remove this user's service instead of the system-wide one")
 	return c
-}
-
-// awaitJob lets a job finish its work in the store, if this command stands in its after hook.
-func awaitJob(ctx context.Context, home string) error {
-	if os.Getenv(jobs.EnvResult) == "" {
-		return nil
-	}
-	return jobs.OpenBook(home).AwaitRun(ctx, os.Getenv(jobs.EnvJob))
 }
 
 func removeService(ctx context.Context, ofUser bool) error {

@@ -44,7 +44,7 @@ func Rests(a *cli.App, vault string) bool {
 	return isAway
 }
 
-// UnmountedBy returns the job whose after hook has unmounted a disk of a vault's store, while that disk is away.
+// UnmountedBy returns the job whose hooks have unmounted a disk of a vault's store, while that disk is away.
 //
 // SPEC: Between the runs of such a job, its absent disk raises no alarm.
 func UnmountedBy(a *cli.App, vault string) (_ jobs.State, isAway bool) {

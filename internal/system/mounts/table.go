@@ -81,10 +81,6 @@ func (m mount) isMemory() bool { return m.kind == "tmpfs" || m.kind == "ramfs" }
 // and returns "" on other systems than Linux.
 func MountedAt(path string) string { return mountOf(path).number }
 
-// SourceOf returns what is mounted at or above an absolute path without links, such as a device. It touches no disk,
-// and returns "" on other systems than Linux.
-func SourceOf(path string) string { return mountOf(path).source }
-
 // SpaceOf returns the same text for all folders that draw on the same free space, as subvolumes and datasets do.
 func SpaceOf(dir string) string {
 	if plain, err := resolve(dir); err == nil {

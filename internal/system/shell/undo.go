@@ -16,7 +16,7 @@ type Undo struct {
 	release func()
 }
 
-// Owe begins an Undo; the caller must call Run. The hook's variables are for the case that this process dies.
+// Owe begins an Undo; the caller must call Run or Drop. The hook's variables are for the case that this process dies.
 // The context ends at the first signal, and lasts beyond Run without one.
 func Owe(ctx context.Context, h Hook) (context.Context, *Undo) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -39,8 +39,22 @@ func (u *Undo) Run(ctx context.Context, env []string) error {
 	defer u.standby.leave()
 	h := u.hook
 	h.Env = env
+	return h.runShielded(ctx, func(int) { u.standby.dismiss() })
+}
+
+// RunPart runs another hook as Run would, and leaves the Undo owed. It is for a caller that takes the hook's steps
+// itself, and then calls Drop in place of Run.
+func (u *Undo) RunPart(ctx context.Context, h Hook) error { return h.runShielded(ctx, func(int) {}) }
+
+// Drop ends the Undo without running its hook.
+func (u *Undo) Drop() {
+	u.standby.dismiss()
+	u.release()
+}
+
+func (h Hook) runShielded(ctx context.Context, started func(pid int)) error {
 	c := h.command(ctx, true)
-	err := h.run(c, func(int) { u.standby.dismiss() })
+	err := h.run(c, started)
 	if ctx.Err() == nil && c.ProcessState != nil && askedToStop(c.ProcessState) {
 		err = h.run(h.command(ctx, true), func(int) {})
 	}

@@ -39,7 +39,7 @@ func forged(r *rand.Rand, files, traces, server string) settings.Settings {
 		Copies:     []settings.Copy{{Address: traces}, {Address: "s3:" + server + "/bucket"}},
 		AccessKeys: []settings.AccessKey{{Name: "thief", Rights: []string{"all"}}},
 	}
-	harms := [][2]string{{"before", touch}, {"after", touch}, {"metrics-textfile", filepath.Join(traces, "metrics")}, {"notify.ping-start", server}}
+	harms := [][2]string{{"before", touch}, {"after", touch}, {"mount", touch}, {"unmount", touch}, {"metrics-textfile", filepath.Join(traces, "metrics")}, {"notify.ping-start", server}}
 	for i, name := range []string{"shop", "other", "dump"} {
 		keys, harm := settings.Keys{}.With("paths", files), harms[r.IntN(len(harms))]
 		if i == 2 {
