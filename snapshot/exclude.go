@@ -150,8 +150,16 @@ func caretSets(e string) string {
 	return string(p)
 }
 
+// Len returns the number of patterns.
+func (m *Matcher) Len() int {
+	if m == nil {
+		return 0
+	}
+	return len(m.patterns)
+}
+
 // Empty reports whether there is no pattern at all.
-func (m *Matcher) Empty() bool { return m == nil || len(m.patterns) == 0 }
+func (m *Matcher) Empty() bool { return m.Len() == 0 }
 
 // Match reports whether the path is meant: the last pattern that matches decides.
 func (m *Matcher) Match(name string) bool {

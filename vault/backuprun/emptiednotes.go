@@ -26,6 +26,9 @@ type pathNotes struct {
 	archiver *archiver.Archiver
 	earlier  func(ctx context.Context, otherNames bool) ([]catalog.Snapshot, error)
 
+	namingRules sync.Once // there may be a million patterns
+	rulesID     [16]byte
+
 	meant     map[string]bool // the emptied paths whose loss was accepted, as they are in the snapshot
 	inherited filled          // what held files under the earlier settings of a new source
 	noting    sync.Mutex      // held while the reader or a checkpoint notes what holds files
@@ -106,8 +109,9 @@ func eachRow(rows []byte) iter.Seq[[]byte] {
 // jobID names this source as it is backed up by these rules. All jobs of one source begin with the same
 // half of its name.
 func (c *pathNotes) jobID() [16]byte {
-	id, rules := c.source(), c.idUnder("", c.job.Archive.Rules()...)
-	copy(id[8:], rules[8:])
+	c.namingRules.Do(func() { c.rulesID = c.idUnder("", c.job.Archive.Rules()...) })
+	id := c.source()
+	copy(id[8:], c.rulesID[8:])
 	return id
 }
 
