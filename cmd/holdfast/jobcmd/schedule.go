@@ -95,7 +95,7 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 		Long: "Sends each alarm that was not delivered yet, and repeats it daily. That needs neither the network\n" +
 			"of nodes nor a readable holdfast.toml. Then sends the news of the jobs' vaults, such as requests\n" +
 			"to delete, and updates all off-site copies. holdfast schedule install makes this run every hour.\n" +
-			"It first runs the after hook of a job that a power cut has stopped between its hooks.\n" +
+			"It first runs the hooks after and unmount of a job that a power cut has stopped before them.\n" +
 			"A job that has failed because too few nodes answered is started once more when enough do.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			f, err := FindJobs(c)
