@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"holdfast/internal/system/inuse"
+	"holdfast/internal/system/sockets"
 )
 
 // This file tells which server a dump program is sent to. It asks no name server.
@@ -43,11 +44,8 @@ func isThisMachine(host string) bool {
 }
 
 func hasAddress(ip netip.Addr) bool {
-	all, _ := net.InterfaceAddrs() // without them, only the loopback is local
-	return slices.ContainsFunc(all, func(a net.Addr) bool {
-		own, err := netip.ParsePrefix(a.String())
-		return err == nil && own.Addr() == ip
-	})
+	all, _ := sockets.System{}.Addrs() // without them, only the loopback is local
+	return slices.Contains(all, ip)
 }
 
 // parseAddress reads [SCHEME://][USER@]HOST[:PORT][,...][/PATH]. Of several hosts it keeps no port.
