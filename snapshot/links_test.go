@@ -1,6 +1,8 @@
 package snapshot_test
 
 import (
+	"errors"
+	"os"
 	"testing"
 
 	"holdfast/snapshot"
@@ -35,5 +37,23 @@ func TestATypedPathLeadsThroughLinks(t *testing.T) {
 		if got, err := snap.Spell(t.Context(), m.Source(), typed); got != want || err != nil {
 			t.Errorf("%s leads to %s, and not to %s: %v", typed, got, want, err)
 		}
+	}
+}
+
+func TestRootFollowsAUsersLinkOnlyToWhatHeOwns(t *testing.T) {
+	m := snapshottest.NewMemStore()
+	const eve = 1000
+	own, secret := m.PutFile(t, "own", []byte("a")), m.PutFile(t, "secret", []byte("b"))
+	own.UID = eve
+	snap := snapshot.Snapshot{Root: m.PutTree(t,
+		snapshot.Node{Name: []byte("link"), Type: snapshot.Symlink, Mode: 0o777, UID: eve, Target: []byte("private")},
+		snapshot.Node{Name: []byte("private"), Type: snapshot.Dir, Mode: 0o700, Tree: m.PutTree(t, own, secret)},
+	)}
+	if got, err := snap.Spell(t.Context(), m.Source(), "/link/own"); got != "/private/own" || err != nil {
+		t.Errorf("her own file is at %s: %v", got, err)
+	}
+	got, err := snap.Spell(t.Context(), m.Source(), "/link/secret")
+	if isRoot := os.Geteuid() == 0; errors.Is(err, snapshot.ErrForeignLink) != isRoot || (got == "/link/secret") != isRoot {
+		t.Errorf("root's file is at %s: %v", got, err)
 	}
 }

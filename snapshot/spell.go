@@ -32,20 +32,16 @@ func (s Snapshot) Shows(text, name string) bool {
 // one name of its folder that looks the same: with accents in the other Unicode form, with the characters
 // that holdfast shows as escapes, or, in a snapshot from Windows, in another case. What is absent or
 // unreadable stays as it was typed, for the reader to report. Links among its folders are followed: see ThroughLinks.
-// The error is ErrSpelling.
+// The error is ErrSpelling or ErrForeignLink.
 func (s Snapshot) Spell(ctx context.Context, src Source, path string) (string, error) {
 	path, err := s.spellNames(ctx, src, path)
 	if err != nil {
 		return path, err
 	}
-	real, found := ThroughLinks(s.Root, path, func(folder seal.ChunkID, name string) *Node {
+	return ThroughLinks(s.Root, path, func(folder seal.ChunkID, name string) *Node {
 		n, _ := lookIn(ctx, src, folder, name) // the reader meets the same error
 		return n
 	})
-	if found && real != treepath.Join(path) {
-		return real, nil
-	}
-	return path, nil
 }
 
 func (s Snapshot) spellNames(ctx context.Context, src Source, path string) (string, error) {

@@ -96,12 +96,13 @@ func (h *historian) throughLinks(ctx context.Context, s catalog.Snapshot, path s
 		return path
 	}
 	h.with(s, func(t *trees) {
-		real, found := snapshot.ThroughLinks(s.Info.Root, path, func(folder seal.ChunkID, name string) *snapshot.Node {
+		var err error
+		path, err = snapshot.ThroughLinks(s.Info.Root, path, func(folder seal.ChunkID, name string) *snapshot.Node {
 			n, _ := h.child(ctx, t, lookup{folder, name}) // stateIn meets the same error
 			return n
 		})
-		if found {
-			path = real
+		if err != nil {
+			t.fail(ctx, path, err)
 		}
 	})
 	return path
