@@ -56,12 +56,22 @@ func (cat *Catalog) hasHeir(ctx context.Context, old Snapshot) (bool, error) {
 			if err != nil {
 				return false, err
 			}
-			if last.Open && !last.When().Before(revoked) && cat.succeeds(lane, last.Info, old) {
+			if last.Open && hasKnownOf(revoked, last, old) && cat.succeeds(lane, last.Info, old) {
 				return true, nil
 			}
 		}
 	}
 	return false, nil
+}
+
+// hasKnownOf reports whether a backup has seen the revocation of another's device. A long one that began earlier has not.
+// If its clock is behind, the losses that it has taken over tell.
+func hasKnownOf(revoked time.Time, next, old Snapshot) bool {
+	if next.When().Before(revoked) {
+		return false
+	}
+	isTakenOver := func(l snapshot.Loss) bool { return slices.ContainsFunc(old.Info.Losses, l.Is) }
+	return !next.Info.Time.Time().Before(revoked) || slices.ContainsFunc(slices.Concat(next.Info.Losses, next.Info.Returned), isTakenOver)
 }
 
 // revokedAt returns when a device was first revoked.
