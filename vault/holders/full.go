@@ -11,9 +11,9 @@ import (
 	"holdfast/vault/object"
 )
 
-// ErrNoRoom says that enough nodes are up, and that too many of them announce no free space. It comes with
-// object.ErrTooFewHolders.
-var ErrNoRoom = errkind.New(errkind.Network, "nodes are full")
+// ErrNoRoom says that enough nodes are up, and that too many of them announce no free space. A failing disk announces none
+// either, so it calls no node full. It comes with object.ErrTooFewHolders.
+var ErrNoRoom = errkind.New(errkind.Network, "nodes offer no space")
 
 // Full names the operators that get no shards because they announce no space.
 func (p *Placer) Full() []string { return p.full }
