@@ -56,11 +56,14 @@ func alteredFindings(s *vault.Session, notes archiver.Notes) (all []Finding) {
 	}
 	paths := slices.Concat(rotten, notYetNamed(s, namedAltered, written))
 	for _, path := range paths[:min(len(paths), mostNamed)] {
-		all = append(all, Finding{Text: fmt.Sprintf("%s has other bytes under the same size and date, so it may be damaged; "+
-			"holdfast history lists its earlier versions", visible.Name(path))})
+		cause := "a program has written it and kept the date"
+		if slices.Contains(rotten, path) {
+			cause = "no program has written it, so it may be damaged"
+		}
+		all = append(all, Finding{Text: fmt.Sprintf("%s has other bytes under the same size and date: %s; holdfast history lists its earlier versions", visible.Name(path), cause)})
 	}
 	if more := len(paths) - len(all) + notes.AlteredMore; more > 0 && len(paths) > 0 {
-		all = append(all, Finding{Text: fmt.Sprintf("that is also true of %s; holdfast diff marks each with M?", prose.Plural(more, "more file"))})
+		all = append(all, Finding{Text: fmt.Sprintf("the bytes of %s differ in the same way; holdfast diff marks each with M?", prose.Plural(more, "more file"))})
 	}
 	return all
 }

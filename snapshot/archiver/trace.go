@@ -17,7 +17,7 @@ type Predecessor interface {
 }
 
 // Trace is what a backup has stored at a path, in a few bytes. The zero value stands for nothing, and for a folder
-// that was not listed.
+// that was empty or not listed.
 type Trace struct {
 	Kind TraceKind
 	// These are checksums of a file. Look covers its size and date, and is 0 if its bytes could change under them.
@@ -66,6 +66,7 @@ type TreeTraces struct {
 	omitted    map[string]bool
 	scope      func() snapshot.Scope // compiles the earlier patterns, which few backups need
 	sameChunks bool
+	fewEntries int // so many are no content: an incomplete record may lack a folder that has only its marker file
 }
 
 // NewTreeTraces follows the tree of a snapshot. SameChunks says that this device has made it from its files, so that
@@ -74,6 +75,9 @@ func NewTreeTraces(tree *Previous, of snapshot.Snapshot, sameChunks bool) *TreeT
 	t := &TreeTraces{tree: tree, scope: sync.OnceValue(of.Scope), sameChunks: sameChunks}
 	if of.Omitted != nil {
 		t.omitted = snapshot.PathSet(snapshot.Texts(of.Omitted.Paths))
+		if of.Omitted.IsIncomplete() {
+			t.fewEntries = 1
+		}
 	}
 	return t
 }
@@ -84,7 +88,7 @@ func (t *TreeTraces) Trace(ctx context.Context, path string) Trace {
 	if n == nil {
 		return Trace{}
 	}
-	if n.Type == snapshot.Dir && !t.hasListed(path) {
+	if n.Type == snapshot.Dir && !t.hasContent(ctx, path) {
 		return Trace{}
 	}
 	trace := traceOf(n, t.tree.read)
@@ -94,8 +98,8 @@ func (t *TreeTraces) Trace(ctx context.Context, path string) Trace {
 	return trace
 }
 
-func (t *TreeTraces) hasListed(folder string) bool {
-	return !t.omitted[folder] && t.scope().Covers(folder)
+func (t *TreeTraces) hasContent(ctx context.Context, folder string) bool {
+	return !t.omitted[folder] && t.tree.entries(ctx, folder) > t.fewEntries && t.scope().Covers(folder)
 }
 
 // traceBefore returns what the predecessor had at a path.
@@ -112,7 +116,9 @@ func (d *pendingDir) tellTrace(s *slot) {
 	if tell == nil {
 		return
 	}
-	if s.dir == nil || s.dir.isTaken {
+	isLeftOut := s.dir != nil && !s.dir.isTaken
+	isEmpty := s.dir != nil && !s.dir.filled
+	if !isLeftOut && !isEmpty {
 		tell(d.path+"/"+string(s.node.Name), traceOf(&s.node, d.run.clock.span()))
 	}
 }

@@ -37,9 +37,11 @@ func ParsePairText(text []byte) (Profile, error) {
 	return p, nil
 }
 
-// IsPairText reports whether a file is one that PairText has made.
+// IsPairText reports whether a file is one that PairText has made, with at most a few lines around it. Longer notes are not.
 func IsPairText(content []byte) bool {
-	if !bytes.Contains(content, []byte(labelPair)) {
+	const mostAround = 1000 // bytes
+	first := bytes.Index(content, []byte(labelPair))
+	if first < 0 || first+len(content)-bytes.LastIndex(content, []byte(labelPair)) > mostAround {
 		return false
 	}
 	_, err := ParsePairText(content)

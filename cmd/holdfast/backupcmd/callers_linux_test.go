@@ -246,9 +246,10 @@ func keyFilesStayOut(s *shoptest.Shop, backUp caller) {
 	const keys = "[[key]]\nname = 'app'\nid = 'app'\nsecret = 'a-secret-of-the-test'\n"
 	put(s, dir+"/standby", string(pair))
 	put(s, dir+"/clients", keys)
+	put(s, dir+"/notes", strings.Repeat("How the standby was set up.\n", 100)+string(pair))
 	put(s, dir+"/manual", "Write this into the file:\n"+keys)
 	s.Has(backUp(s, order{paths: []string{dir}}, 0), dir+"/standby", dir+"/clients")
-	wantStored(s, map[string]bool{dir + "/standby": false, dir + "/clients": false, dir + "/manual": true})
+	wantStored(s, map[string]bool{dir + "/standby": false, dir + "/clients": false, dir + "/manual": true, dir + "/notes": true})
 	backUp(s, order{paths: []string{dir, dir + "/clients"}}, 0)
 	wantStored(s, map[string]bool{dir + "/standby": false, dir + "/clients": true})
 }

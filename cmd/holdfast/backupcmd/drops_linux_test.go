@@ -69,18 +69,20 @@ func TestEachReasonOfADropIsNamedOnce(t *testing.T) {
 			for i := range 30 {
 				put(s, fmt.Sprintf("%s/stay/%d", dir, i), "small")
 			}
+			s.Must(os.Mkdir(dir+"/empty", 0o700))
 			args := []string{"backup", dir, dir + "/logs/kept", "--exclude-larger-than", "100", "--exclude-if-present", ".skip", "--ignore-file", ".ignore"}
 			s.Run(0, args...)
 
 			put(s, dir+"/accounts", strings.Repeat("large", 100))
 			put(s, dir+"/never-stored", strings.Repeat("large", 100))
 			put(s, dir+"/cache/.skip", "")
+			put(s, dir+"/empty/.skip", "")
 			put(s, dir+"/.ignore", "listed\n")
 			args = append(args, "--exclude", "logs")
 			_, said := s.Run(0, args...)
 			const gone = " is no longer backed up: "
 			s.Has(said, "/accounts"+gone+"--exclude-larger-than", "/cache"+gone+"it has the file .skip", "/listed"+gone+"pattern listed in", "/logs"+gone+"pattern logs")
-			wantUnsaid(s, said, "never-stored", "/cache/a", "/logs/kept is")
+			wantUnsaid(s, said, "never-stored", "/empty", "/cache/a", "/logs/kept is")
 
 			_, said = s.Run(0, append(args, "--force")...)
 			wantUnsaid(s, said, gone)
