@@ -272,6 +272,9 @@ func TestSetLosesOnlyWhatDeleteWould(t *testing.T) {
 		"unread":       {func(o *Options, source string) { o.Unread = []string{source + "/refs/old"} }, true, true},
 		"partial":      {func(o *Options, _ string) { o.of = &snapshot.Snapshot{Partial: true} }, false, true},
 		"a new file":   {func(o *Options, _ string) { snapshottest.PutFile(t, o.Target+"/refs/mine", "3") }, false, true},
+		"an old object": {func(o *Options, _ string) {
+			snapshottest.PutFile(t, o.Target+"/objects/ab/"+strings.Repeat("c", 38), "3")
+		}, true, false},
 		"a new folder": {func(o *Options, _ string) { must(t, os.Mkdir(o.Target+"/branches", 0o700)) }, true, false},
 	} {
 		m, root, dir, o := twoNights(t, monday, tuesday)

@@ -93,6 +93,9 @@ func TestRootsComeBackFromDisks(t *testing.T) {
 	wantRoots(target)
 	must(t, os.Truncate(target+filmFile, 1000))
 	wantText(t, r.recover(0, "--bucket", "_ipfs", "--target", target), "site.car, present", "film, restored")
+	aside := target + filmFile + ".before-restore" // holdfast cannot tell who has changed it
+	wantFile(t, aside, film.car[:1000])
+	must(t, os.Remove(aside))
 	wantRoots(target)
 
 	shards := matching(t, r.disks[0]+"/shards/*/*/*/*")

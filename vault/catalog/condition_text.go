@@ -18,7 +18,7 @@ const mostToldFlaws = 5
 func (f Flaw) Text(snap Snapshot) string {
 	switch path := cmp.Or(f.Path, "/"); f.Kind {
 	case MissingDisk:
-		return fmt.Sprintf("snapshot %.8s has no files in %q, which was empty at the time or lacked its disk", snap.ID(), path)
+		return fmt.Sprintf("snapshot %.8s lacks the files of %q, which was empty at the time or lacked its disk", snap.ID(), path)
 	case TornDatabase:
 		return fmt.Sprintf("snapshot %.8s has a copy of the database %q that may be torn", snap.ID(), path)
 	default:
