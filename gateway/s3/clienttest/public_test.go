@@ -98,6 +98,9 @@ func TestThePolicyOfABucketChanges(t *testing.T) {
 	g.want(forbidden, "", "GET /shop/a", "")
 	g.want(forbidden, "other", "GET /shop", "")
 	block("BlockPublicPolicy")
+	g.want(forbidden, "", "GET /shop/a", "") // a request that blocks lifts no restriction
+	g.want("204", "owner", "DELETE /shop?publicAccessBlock", "")
+	block("BlockPublicPolicy")
 	g.want("200", "", "GET /shop/a", "")
 	g.want(forbidden, "owner", "PUT /shop?policy", text)
 	g.want("204", "owner", "DELETE /shop?policy", "")
