@@ -328,7 +328,10 @@ func tornServerFails(s *shoptest.Shop, backUp caller) {
 	s.Has(backUp(s, o, 3), "may be torn")
 	backUp(s, order{paths: o.paths, withoutDump: s.Path("shop", "db")}, 0)
 
-	dump := "[jobs.dump]\ncommand = ['echo', 'pg_dumpall']\nstdin-name = 'all.sql'\n"
+	dumper := s.Path("pg_dumpall")
+	put(s, dumper, "#!/bin/sh\necho rows\n")
+	s.Must(os.Chmod(dumper, 0o700))
+	dump := "[jobs.dump]\ncommand = ['" + dumper + "']\nstdin-name = 'all.sql'\n"
 	put(s, s.Path("other-jobs"), dump)
 	put(s, inHome("holdfast.toml"), dump)
 	backUp(s, o, 3) // that job has never succeeded

@@ -55,7 +55,7 @@ func dropsAreNamed(s *shoptest.Shop, backUp caller) {
 }
 
 func TestEachReasonOfADropIsNamedOnce(t *testing.T) {
-	for _, rights := range []string{"full", "write"} {
+	for _, rights := range []string{"full", "append"} {
 		t.Run(rights, func(t *testing.T) {
 			s := shoptest.New(t)
 			if rights != "full" {
@@ -95,11 +95,11 @@ func TestEachReasonOfADropIsNamedOnce(t *testing.T) {
 func TestAJobSendsDropsUnlessItsOwnPatternIsTheReason(t *testing.T) {
 	s := shoptest.New(t)
 	dir, told := s.Path("home"), s.Path("told")
-	for _, name := range []string{"home/accounts", "home/film", "home/letter", "other/letter", "told"} {
+	for _, name := range []string{"home/accounts/a", "home/film", "home/letter", "other/letter", "told"} {
 		put(s, s.Path(name), "small")
 	}
 	run := func(job, keys string) string {
-		text := fmt.Sprintf("[notify]\nexec = 'cat >>%s'\n[jobs.%s]\nexclude-larger-than = '100'\n%s\n", told, job, keys)
+		text := fmt.Sprintf("[notify]\nexec = 'cat >>%s'\n[jobs.%s]\nexclude-if-present = ['.skip']\n%s\n", told, job, keys)
 		put(s, inHome("holdfast.toml"), text)
 		_, said := s.Run(0, "run", job)
 		return said
@@ -111,10 +111,10 @@ func TestAJobSendsDropsUnlessItsOwnPatternIsTheReason(t *testing.T) {
 	run("all", paths)
 	wantUnsaid(s, run("hourly", paths+"exclude = ['film']")+s.Read(told), "no longer", "left_out")
 
-	put(s, dir+"/accounts", strings.Repeat("large", 100))
+	put(s, dir+"/accounts/.skip", "")
 	run("all", paths)
 	run("all", paths)
-	if sent := s.Read(told); strings.Count(sent, `"kind":"left_out"`) != 1 || !strings.Contains(sent, "/accounts (--exclude-larger-than)") {
+	if sent := s.Read(told); strings.Count(sent, `"kind":"left_out"`) != 1 || !strings.Contains(sent, "/accounts (it has the file .skip)") {
 		t.Errorf("the route has got %s", sent)
 	}
 }

@@ -139,7 +139,15 @@ func (s *story) orders(who *streettest.Shop, ref string, flags ...string) []byte
 
 func (s *story) wantLatest(who *streettest.Shop, want []byte, flags ...string) {
 	s.Helper()
-	if !bytes.Equal(s.orders(who, "latest", flags...), want) {
+	latest := who.Try(s.Context(), append([]string{"dump", "latest", snapshot.PathIn(s.folder + "/orders")}, flags...)...)
+	got := []byte(latest.Out)
+	// Some stories shrink their files, and accept no loss. The snapshot then has to be named.
+	if afterLoss := regexp.MustCompile(`snapshot (\w{8}) was made after a sudden loss`).FindStringSubmatch(latest.Err); afterLoss != nil {
+		got = s.orders(who, afterLoss[1], flags...)
+	} else if latest.Code != 0 {
+		s.Fatalf("latest cannot be dumped: %s", latest.Err)
+	}
+	if !bytes.Equal(got, want) {
 		s.Fatal("latest is not tonight's snapshot")
 	}
 }
