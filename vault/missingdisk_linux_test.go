@@ -151,7 +151,8 @@ func TestAMissingDiskHoldsBackOnlyItsFolder(t *testing.T) {
 		s.fill(s.dir, "surplus", 1)
 		r.Target, r.Delete = r.Path, true
 		err := s.restoreLatest(r)
-		if errors.Is(err, vault.ErrRestoreIncomplete) != r.Latest || r.Latest && !strings.Contains(err.Error(), good[:8]) {
+		lacksSound := r.Latest && err != nil && !strings.Contains(err.Error(), good[:8])
+		if errors.Is(err, vault.ErrRestoreIncomplete) != r.Latest || lacksSound {
 			t.Errorf("%+v: %v", r, err)
 		}
 		for _, name := range []string{"scan11", "logs/unsaved0"} {
