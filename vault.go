@@ -13,11 +13,11 @@ import (
 	"holdfast/internal/system/memory"
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/content"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Options are the settings of an open vault. The zero value gives the command's defaults.

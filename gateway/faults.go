@@ -14,9 +14,9 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/p2p/denial"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/failure"
-	"holdfast/vault/replica/denial"
 )
 
 const (

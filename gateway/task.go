@@ -17,7 +17,7 @@ import (
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/bg"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 const (

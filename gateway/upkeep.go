@@ -16,9 +16,9 @@ import (
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/failure"
-	"holdfast/vault/replica/denial"
 )
 
 const (

@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
 	"holdfast/placement/margin"
 	"holdfast/recovery/keptkit"
@@ -23,7 +24,6 @@ import (
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/recovery/keptkit"
 	"holdfast/recovery/resume"
 	"holdfast/vault"
@@ -17,7 +18,6 @@ import (
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 	"holdfast/vault/visit"
 )

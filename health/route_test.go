@@ -15,8 +15,8 @@ import (
 	"holdfast/health/healthtest"
 	"holdfast/internal/concern"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 func with(kinds ...concern.Kind) health.Facts {

@@ -9,10 +9,10 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault/failure"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 const hintRetry = "try again when more operators answer"

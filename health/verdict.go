@@ -9,9 +9,9 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
+	"holdfast/p2p/denial"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/failure"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/status"
 )
 

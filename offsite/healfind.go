@@ -13,10 +13,10 @@ import (
 	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
 	"holdfast/vault/content"
-	"holdfast/vault/replica/poll"
 )
 
 // This file finds the segments of which the vault has too few shards. A vault of any size that has lost nothing

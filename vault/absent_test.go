@@ -9,13 +9,13 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // One member of four cannot know what the other three have certified.

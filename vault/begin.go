@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Begin prepares this device to add: one writer on this machine, a view of the

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/identity"
+	"holdfast/p2p/poll"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
@@ -24,7 +25,6 @@ import (
 	"holdfast/vault/holders"
 	"holdfast/vault/news"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/visit"
 )
 

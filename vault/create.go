@@ -17,7 +17,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/placement"
 	"holdfast/seal"
@@ -29,9 +31,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 // CreateOptions says what vault to make.

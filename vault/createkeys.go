@@ -5,8 +5,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/charters"
-	"holdfast/vault/replica/poll"
 )
 
 // takeVoteKeys gives the members of a new vault the vote keys that they have named, in their

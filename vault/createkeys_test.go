@@ -10,8 +10,8 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/charters"
-	"holdfast/vault/replica/poll"
 )
 
 // A node that names another member's key for a new vault keeps nobody from making it: the vault

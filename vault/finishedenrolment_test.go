@@ -11,12 +11,12 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // The enrolment of a reader fails, and the owner no longer wants it. A later change finishes it all the

@@ -22,6 +22,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/nodeconfig"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -33,7 +34,6 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 func TestMain(m *testing.M) {

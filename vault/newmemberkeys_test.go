@@ -14,11 +14,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/requests"
-	"holdfast/vault/replica/poll"
 )
 
 // A stolen device in the owner's subnet can have every vote key evicted that counts toward that

@@ -11,12 +11,12 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // loseVotes has nodes lose their disks, and run again with empty ones.

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
@@ -20,7 +21,6 @@ import (
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/sessiontest"
 )
 

@@ -14,11 +14,11 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
-	"holdfast/vault/replica/poll"
 )
 
 // slowToAsk is a line on which a question about shards takes so long. On a slow uplink it does,

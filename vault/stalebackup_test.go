@@ -14,12 +14,12 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/devices"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/sessiontest"
 )
 

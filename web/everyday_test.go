@@ -13,9 +13,9 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
 )

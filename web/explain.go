@@ -6,12 +6,12 @@ import (
 
 	"holdfast/app/invite"
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/mailrpc"
 	"holdfast/p2p/network/invitation"
 	"holdfast/p2p/network/mailbox"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
-	"holdfast/vault/replica/denial"
 )
 
 // explain says in plain words what has failed, and what to do.

@@ -12,9 +12,9 @@ import (
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
+	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
 )

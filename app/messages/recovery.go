@@ -2,8 +2,8 @@ package messages
 
 import (
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
 	"holdfast/vault/datakind"
-	"holdfast/vault/replica/denial"
 )
 
 // Claimed is printed by recover, with the type "recover", and by vault join, with the type "vault_join", when this machine has access.

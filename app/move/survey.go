@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/offsite/branch"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot/loss"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
@@ -21,7 +22,6 @@ import (
 	"holdfast/vault/datakind"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // ErrNoSuchItem says that a name in Choose means nothing in the old vault.

@@ -9,9 +9,9 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/gateway/bucketaccess"
 	"holdfast/gateway/revocations"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/buckets/commits"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds a copy of an earlier state to the rule of every rewind.

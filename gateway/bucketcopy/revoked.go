@@ -7,9 +7,9 @@ import (
 
 	"holdfast/bucket/accesskeys"
 	"holdfast/gateway/revocations"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
-	"holdfast/vault/replica/poll"
 )
 
 // laterRevocations returns what the newest state takes away from keys, for a copy of the holds alone.

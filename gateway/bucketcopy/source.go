@@ -11,11 +11,11 @@ import (
 	"holdfast/bucket/table"
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/buckets/commits"
-	"holdfast/vault/replica/poll"
 )
 
 // Source is one state of the buckets that are copied.

@@ -12,12 +12,12 @@ import (
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 func (g *gateway) expire(commits ...ident.CID) bucketvault.Deleted {

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/placement/margin"
 	"holdfast/recovery/resume"
 	"holdfast/vault/buckets/bucketview"
@@ -20,7 +21,6 @@ import (
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -11,13 +11,13 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/remedy"
-	"holdfast/vault/replica/denial"
+	"holdfast/p2p/denial"
 	"holdfast/vault/status"
 )
 

@@ -3,8 +3,8 @@ package situation
 import (
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the way on for a store whose disks were set back, while this machine or a friend's node was not.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // outageLimit is how long a drill that has begun waits for the network. A restore waits for a day,

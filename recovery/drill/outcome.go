@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
@@ -14,7 +15,6 @@ import (
 	"holdfast/vault/drillbook"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Outcome is what a drill found. Only Result, Took and Estimate go into the report.

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
 	"holdfast/vault/drillbook"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/restore"
 )
 

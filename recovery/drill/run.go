@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // ErrNotDue says that a scheduled drill has not run, because the last one is recent enough.

@@ -14,11 +14,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/sessiontest"
 	"holdfast/vault/status"
 )

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
@@ -15,7 +16,6 @@ import (
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 )
 
 // Run stores files or a stream and returns when a quorum has the certificate.

@@ -13,9 +13,9 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule of which holders of closed logs a bucket commit names.

@@ -13,10 +13,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

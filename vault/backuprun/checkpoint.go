@@ -10,11 +10,11 @@ import (
 	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // checkpointer makes a run's checkpoints: while the sources are read, and when the run is interrupted.

@@ -16,11 +16,11 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/sessiontest"
 )
 

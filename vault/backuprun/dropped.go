@@ -10,11 +10,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store/seats"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -10,13 +10,13 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/placement/holdings"
 	"holdfast/vault"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 )
 
 // Durability says how well the segments of a commit are spread. What is said of one segment is said

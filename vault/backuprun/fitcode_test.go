@@ -9,10 +9,10 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/replicatest"
 	"holdfast/vault/status"
 )

@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // claimsFloor is a liar that votes for nothing, and names a floor of its choice for each attempt.

@@ -16,6 +16,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/seal"
@@ -24,7 +25,6 @@ import (
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // formerMember answers as if the second charter was in force.

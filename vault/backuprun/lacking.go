@@ -9,11 +9,11 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/placement/holdings"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule for holders that serve and have lost shards, as with a dead volume. If they admit

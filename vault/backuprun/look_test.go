@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/testnet"
 	"holdfast/vault"
-	"holdfast/vault/replica/poll"
 )
 
 // hidesRequests is a member that answers everything but questions about requests.

@@ -7,9 +7,9 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule for new shards with holders that members have given up. One that refuses all reads

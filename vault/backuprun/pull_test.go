@@ -14,9 +14,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 )
 
 // A member that names entries which do not exist, and shows none, hides no snapshot, neither

@@ -11,12 +11,12 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/check"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
+	"holdfast/p2p/straggler"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
-	"holdfast/vault/replica/straggler"
 )
 
 // Result describes an acknowledged backup. A

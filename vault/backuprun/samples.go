@@ -12,10 +12,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
+	"holdfast/p2p/straggler"
 	"holdfast/store"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
-	"holdfast/vault/replica/straggler"
 )
 
 // This file holds how a backup samples the holders of earlier data. A node without its disk still greets,

@@ -9,6 +9,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
+	"holdfast/p2p/straggler"
 	"holdfast/placement/holdings"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -17,7 +18,6 @@ import (
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/straggler"
 	"holdfast/vault/segments"
 )
 

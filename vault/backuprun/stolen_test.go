@@ -12,12 +12,12 @@ import (
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/placement"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
@@ -25,7 +26,6 @@ import (
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/replicatest"
 )
 

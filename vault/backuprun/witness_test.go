@@ -8,7 +8,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/sessiontest"
 )
 

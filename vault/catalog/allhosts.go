@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
-	"holdfast/vault/replica/poll"
 )
 
 // AllHosts is a restore of the newest snapshot of every host and source, each host into its own folder.

@@ -14,11 +14,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/vault/content"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // Catalog lists, selects and opens a vault's snapshots, as of the last Sync.

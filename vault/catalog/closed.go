@@ -7,11 +7,11 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

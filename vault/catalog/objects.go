@@ -11,12 +11,12 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/vault/content"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // ErrIntegrity says that bytes were rejected.

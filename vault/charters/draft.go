@@ -13,12 +13,12 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/placement"
 	"holdfast/seal"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // successor makes the charter that a change asks for, without new vote keys. What is so

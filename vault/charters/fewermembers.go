@@ -7,7 +7,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // This file holds the rule that a successor has a quorum that can vote. With as many members as before,

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // frozen is a member's freeze, as it signed it and as it was verified.

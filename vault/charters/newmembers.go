@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // This file holds the rule that a new member has the vote key that its charter names. It neither freezes

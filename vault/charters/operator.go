@@ -8,10 +8,10 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault/holders"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 var (

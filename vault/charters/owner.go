@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/p2p/poll"
 	"holdfast/seal"
-	"holdfast/vault/replica/poll"
 )
 
 // BeginOwner makes the session one that may write to the owner's lane: the words are

@@ -7,8 +7,8 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 )
 
 // This file holds the rule that a change which visibly lacks a quorum freezes no one, and what a change says that fails

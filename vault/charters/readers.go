@@ -9,11 +9,11 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 var (

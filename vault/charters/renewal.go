@@ -10,8 +10,8 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // What can become of a change that is to give the members new vote keys. A member that only

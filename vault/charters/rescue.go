@@ -11,11 +11,11 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // ErrBeyondRescue says that too few members have kept their votes for the vault to go on.

@@ -8,9 +8,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault/holders"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule that an owner who names a new operator learns if it cannot take shards.

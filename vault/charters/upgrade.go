@@ -10,11 +10,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 var (

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

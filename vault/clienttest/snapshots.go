@@ -6,12 +6,12 @@ import (
 	"os"
 	"testing"
 
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 )
 
 // WriteRandom writes a file that nothing else shares a chunk with.

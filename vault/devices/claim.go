@@ -12,13 +12,13 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 // ClaimOptions is how a machine that has nothing but a kit comes to a profile.

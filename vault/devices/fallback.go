@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // Fallback turns to the pointer that a kit names when the known addresses do not lead to its vault.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 func TestPointerIsFollowedOnlyIfOtherNodesMayHelp(t *testing.T) {

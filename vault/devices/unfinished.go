@@ -9,8 +9,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Unfinished is an entry that members have voted for and that no quorum has certified: its

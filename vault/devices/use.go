@@ -7,9 +7,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // DeviceUse is a device with what the nodes say, now, that it uses.

@@ -9,8 +9,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Members is how a vault's members are asked for drill reports.

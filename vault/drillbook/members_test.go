@@ -15,8 +15,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // book is a member that shows whatever it was given.

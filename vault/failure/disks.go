@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"holdfast/internal/prose"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/holders"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"holdfast/internal/prose"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/rpc"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/denial"
 )
 
 // Text words an error for a person. Two types of error get a plain sentence: a shortage of shards, and a node's

@@ -13,9 +13,9 @@ import (
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/pass"
 	"holdfast/p2p/networkrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/holders"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

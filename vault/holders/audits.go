@@ -8,9 +8,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
-	"holdfast/vault/replica/poll"
 )
 
 // AskAudits asks the members, and waits for a quorum, what their audits have found, with a

@@ -11,7 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/notice/eviction"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // EvictionAnswer is what one node has said.

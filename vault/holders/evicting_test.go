@@ -11,7 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/notice/eviction"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 func TestMembersSpeakForASlowNode(t *testing.T) {

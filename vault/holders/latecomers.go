@@ -9,8 +9,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/straggler"
 	"holdfast/placement"
-	"holdfast/vault/replica/straggler"
 )
 
 // This file holds how a commit begins without the nodes that hang, and takes them in when they answer after all.

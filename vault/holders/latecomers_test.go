@@ -19,11 +19,11 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/p2p/straggler"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/clienttest"
-	"holdfast/vault/replica/straggler"
 )
 
 // oneHangs is a network in which one node opens no stream and shows no life once it hangs. All others

@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 // Selector finds the nodes that are up and selects the holders of new shards.

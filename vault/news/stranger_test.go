@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
-	"holdfast/vault/replica/poll"
 )
 
 // A stranger and a liar say that a request's wait began long before or after that of the one honest member

@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/pace"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/replica/straggler"
+	"holdfast/p2p/straggler"
 )
 
 // delivery is one segment's rows on their way to n holders: all at once, or in stages.

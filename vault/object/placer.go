@@ -8,7 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/replica/straggler"
+	"holdfast/p2p/straggler"
 )
 
 // Placer says who is to hold what. Its calls never overlap.

@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
+	"holdfast/p2p/straggler"
 	"holdfast/seal"
 	"holdfast/vault/index"
-	"holdfast/vault/replica/straggler"
 )
 
 // ReaderConfig says where a reader finds things and with what it opens them.

@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/replica/straggler"
+	"holdfast/p2p/straggler"
 )
 
 // deaf are nodes that answer no probe. All others do at once.

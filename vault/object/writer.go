@@ -12,10 +12,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/p2p/shardrpc"
+	"holdfast/p2p/straggler"
 	"holdfast/seal"
 	"holdfast/snapshot/pieces"
 	"holdfast/vault/index"
-	"holdfast/vault/replica/straggler"
 )
 
 // WriterConfig says what a commit is made with.

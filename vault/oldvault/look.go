@@ -15,13 +15,13 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/p2p/notice/eviction"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/placement/margin"
 	"holdfast/placement/margin/marginrpc"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -10,10 +10,10 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/denial"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // What can become of an entry that is offered, besides that it is final or that too few

@@ -13,10 +13,10 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 // The charters of a vault, from the first to the one in force, as this machine has

@@ -4,10 +4,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 )
 
 // Rows gives a vault's shards from files, in the place of its holders. A *disks.Shelf is one.

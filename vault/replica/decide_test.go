@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // A decision is made by the vote that makes a quorum, and refused by the refusal that

@@ -9,11 +9,11 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 // takeEnrolment brings this machine's profile up to what the owner's lane says of it:

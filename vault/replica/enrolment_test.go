@@ -8,10 +8,10 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // A thief of the words enrols a device again, with other keys than the vault has: it goes on with

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // MakeFinal has a quorum hold a lane up to a certified entry of another device, and acknowledge that entry. Until

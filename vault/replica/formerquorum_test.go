@@ -13,9 +13,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // oneLane is a member that hands out the links of one lane.

@@ -8,10 +8,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 	"holdfast/vault/local/statefile"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // remembered is what this machine has once seen as the heads. It is no cache: it

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // introducerLimit is short, since the caller has another way.

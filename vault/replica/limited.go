@@ -4,8 +4,8 @@ import (
 	"strconv"
 
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local/statefile"
-	"holdfast/vault/replica/poll"
 )
 
 // Members show a full ledger only by refusing an entry, so the device notes that entry's height. The

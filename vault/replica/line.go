@@ -10,8 +10,8 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 )
 
 // Line is this machine's way to the nodes. Work that has begun waits while it is cut. It is

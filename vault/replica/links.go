@@ -7,7 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // A member can name any head in each of thousands of lanes, and answer for each at the last moment. So the

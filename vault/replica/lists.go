@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/releases"
 )
 

@@ -15,8 +15,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // loneLockLimit is how long the body of an entry may take that perhaps only liars have locked. Going on without

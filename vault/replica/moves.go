@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/index"
-	"holdfast/vault/replica/poll"
 )
 
 // What one member is asked for in one Sync. The next one goes on behind what has come by then.

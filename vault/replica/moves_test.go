@@ -12,8 +12,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/index"
-	"holdfast/vault/replica/poll"
 )
 
 // laterPlacement is a member's receipt for one shard that it got at a time.

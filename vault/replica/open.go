@@ -13,10 +13,10 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/p2p/straggler"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/releases"
-	"holdfast/vault/replica/straggler"
 )
 
 // shardStreams is how many requests a holder is sent at once: a little below the 32 that it takes of one peer.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // CheckRecipient fails if the members cannot rule out a newer charter. That may have shut a stolen

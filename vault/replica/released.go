@@ -3,7 +3,7 @@ package replica
 import (
 	"context"
 
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/releases"
 )
 

@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // Whatever members show: a device knows the highest heads that it has seen, says when it

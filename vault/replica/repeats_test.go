@@ -12,8 +12,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/index"
-	"holdfast/vault/replica/poll"
 )
 
 // movers are four members, of whom one may lie, with the moves that each shows.

@@ -7,8 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // A head that was certified and not final may lose its place to another entry, which

@@ -9,13 +9,13 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
+	"holdfast/p2p/straggler"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
-	"holdfast/vault/replica/straggler"
 )
 
 // Replica is this machine's verified copy of a vault's ledger, with its connection to the members.

@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // Members whose disks have to wake up are slow, and vote: a vault is not called one that takes no

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule of when a vault counts as one without a quorum. Whatever says that backups have stopped,

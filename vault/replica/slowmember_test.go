@@ -17,9 +17,9 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // drip is how long the wire lets the largest answer take.

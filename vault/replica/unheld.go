@@ -8,8 +8,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule of when an interrupted snapshot is not offered again. Holders let go of its

@@ -13,9 +13,9 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // ErrVotesLost says that so many members have lost their votes that no quorum is left

@@ -10,11 +10,11 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // HandOpinion hands a guardian's signed opinion to all members.

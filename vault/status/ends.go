@@ -8,11 +8,11 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/notice/eviction"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // Ends lists the operators that leave, and what runs out soon or has run out, the earliest first. It knows the nodes that have

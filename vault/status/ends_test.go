@@ -10,10 +10,10 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
 	"holdfast/p2p/notice/eviction"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 func TestWhichGrantsAreTold(t *testing.T) {

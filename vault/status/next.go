@@ -7,9 +7,9 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
 	"holdfast/vault/buckets/bucketview"
-	"holdfast/vault/replica/poll"
 )
 
 // StepKind is what the owner should do next. The command line and the web page each have words for it.

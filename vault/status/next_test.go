@@ -7,8 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/vault/buckets/bucketview"
-	"holdfast/vault/replica/poll"
 )
 
 func TestOnlyAGatewayThatDoesNotRunIsToBeStarted(t *testing.T) {

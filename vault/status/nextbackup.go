@@ -7,9 +7,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/charters"
-	"holdfast/vault/replica/poll"
 )
 
 // minRoom is what a node must have left for a small backup. A quota is seldom used to its last byte.

@@ -13,10 +13,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/charters"
 	"holdfast/vault/content"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Data is called gone exactly if it stays unreadable when the silent holders are back, and then no step waits for it.

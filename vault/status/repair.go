@@ -7,7 +7,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // AskForRepair asks the members to audit and repair the vault now, and does not wait for that. It names the members

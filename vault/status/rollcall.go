@@ -16,9 +16,9 @@ import (
 	"holdfast/internal/steps"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/content"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -15,6 +15,7 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/p2p/mailrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/placement/holdings"
 	"holdfast/placement/relays"
@@ -25,7 +26,6 @@ import (
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // Verdict answers whether a vault is safe, and if it is not, says what is worst. It is

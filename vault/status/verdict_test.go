@@ -11,10 +11,10 @@ import (
 	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // status is what a session makes of what the holders have shown.

@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // bodyReader is a member that is asked for bodies. *ledgerrpc.Member is one.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
-	"holdfast/vault/replica/poll"
 )
 
 // Confirm opens a guardian's envelope in the vault's newest charter, and tells all

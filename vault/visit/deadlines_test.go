@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/poll"
 )
 
 // noStanding is a member that does not say until when it undoes a release.

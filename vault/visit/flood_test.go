@@ -11,10 +11,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

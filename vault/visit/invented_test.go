@@ -12,10 +12,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/poll"
 )
 
 // inventor is a member that confirms every release, and takes all the time that it has to do so.

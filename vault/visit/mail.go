@@ -7,9 +7,9 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/p2p/mailrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
-	"holdfast/vault/replica/poll"
 )
 
 // MailOrder is what a guardian adds to her address.

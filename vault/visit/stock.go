@@ -9,8 +9,8 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // This file reads what the ledger says about snapshots. Entries are read in full; bodies and certificates

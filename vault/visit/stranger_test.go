@@ -12,9 +12,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requeststest"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/poll"
 )
 
 // pretender is a member that takes every opinion, and shows only these cases and no release.

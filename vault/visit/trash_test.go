@@ -10,9 +10,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
-	"holdfast/vault/replica/poll"
 )
 
 // cutOffUndo is a member that gets no certificate of an undo, and unless it hears, no undo at all.

@@ -10,12 +10,12 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
 	"holdfast/vault/news"
 	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

@@ -8,13 +8,13 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/placement/margin"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/visit"
 )
 

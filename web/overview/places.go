@@ -6,7 +6,7 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/ledger/custody"
-	"holdfast/vault/replica/denial"
+	"holdfast/p2p/denial"
 	"holdfast/vault/status"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/p2p"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // WithBootstrapHint gives the next step if a kit or the guardians' shares have led to no node. The usual one,

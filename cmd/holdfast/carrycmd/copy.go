@@ -15,13 +15,13 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/check"
 	"holdfast/vault/datakind"
-	"holdfast/vault/replica/poll"
 )
 
 // copyFlags are the flags of `copy`.

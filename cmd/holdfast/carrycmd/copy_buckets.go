@@ -12,11 +12,11 @@ import (
 	"holdfast/gateway/bucketcopy"
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/prose"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
-	"holdfast/vault/replica/poll"
 )
 
 // bucketCopy is one run of copy --buckets.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 const WentBack = "the operators show less than this machine has seen before"

@@ -19,10 +19,10 @@ import (
 	"holdfast/node/nodehost"
 	"holdfast/p2p"
 	"holdfast/p2p/network/addressbook"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/local"
 	"holdfast/vault/oldvault"
-	"holdfast/vault/replica/poll"
 )
 
 // Environment variables of a merchant's machine.

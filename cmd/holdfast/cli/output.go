@@ -15,8 +15,8 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/diskfault"
 	"holdfast/internal/visible"
+	"holdfast/p2p/denial"
 	"holdfast/vault/failure"
-	"holdfast/vault/replica/denial"
 )
 
 // Printf writes a result, unless a job was to be silent. Nothing but results goes to standard

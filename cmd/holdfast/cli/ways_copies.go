@@ -16,14 +16,14 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/offsite/firstupload"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
 	"holdfast/recovery/download"
 	"holdfast/recovery/settings"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 // This file names the off-site copies in the error of any command that cannot read its data. The exit code stays.

@@ -14,11 +14,11 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/oldvault"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -17,14 +17,14 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -7,8 +7,8 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
+	"holdfast/p2p/poll"
 	"holdfast/vault/jobs"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the error of a command that needs a disk which a job keeps unmounted between its runs.

@@ -16,13 +16,13 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/charters"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 // shown returns what an everyday command prints of an error.

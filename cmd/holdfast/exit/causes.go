@@ -16,6 +16,7 @@ import (
 	"holdfast/node/nodeconfig"
 	"holdfast/node/policy"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/snapshot"
@@ -36,7 +37,6 @@ import (
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 // cause says what to do about an error of the packages below. The error itself carries its kind.

@@ -5,8 +5,8 @@ import (
 
 	"holdfast/internal/remedy"
 	"holdfast/p2p"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 )
 
 // planFor returns the remedies for a cause. One that waits for nodes to come up does not help with a node that refuses.

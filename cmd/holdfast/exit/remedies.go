@@ -5,13 +5,13 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/node/nodeconfig"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 	"holdfast/vault/charters"
 	"holdfast/vault/holders"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // The kinds of the remedies that follow from an error alone.

@@ -16,10 +16,10 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/view/past"
 )
 

@@ -14,9 +14,9 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/view/past"
 )
 

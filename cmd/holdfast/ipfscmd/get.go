@@ -14,10 +14,10 @@ import (
 	"holdfast/gateway"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // WithFiles lets the command get write UnixFS files too. A CID that put could have printed is first looked

@@ -7,7 +7,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/node"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // folders checks the folders of this machine's store, as this command and as the store's service find them.

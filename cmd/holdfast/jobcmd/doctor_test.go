@@ -10,7 +10,7 @@ import (
 	"holdfast/health"
 	"holdfast/ledger"
 	"holdfast/node"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/status"
 )
 

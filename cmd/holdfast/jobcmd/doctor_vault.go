@@ -19,12 +19,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/offsite/friend"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/failure"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 const hintEnrolAgain = "enrol this machine again, under another name: holdfast vault join --name NAME --phrase-file KIT"

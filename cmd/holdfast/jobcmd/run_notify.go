@@ -26,11 +26,11 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/shell"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault/failure"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 // jobEventMessage is sent on a route by run and schedule check, for a job's alarm and for its end.

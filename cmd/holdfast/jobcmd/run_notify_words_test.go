@@ -10,7 +10,7 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/p2p"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 func TestFailureIsWordedForTheOwner(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"holdfast/health"
 	"holdfast/internal/prose"
 	"holdfast/node/backupwatch"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
-	"holdfast/vault/replica/denial"
 )
 
 const hintOwnNode = "your own node cannot be reached; on its machine, run: holdfast node doctor"

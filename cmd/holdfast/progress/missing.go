@@ -2,7 +2,7 @@ package progress
 
 import (
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // SayMissing names the members that a command goes on without.

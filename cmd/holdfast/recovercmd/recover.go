@@ -23,6 +23,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/network/invitation"
+	"holdfast/p2p/poll"
 	"holdfast/recovery/keptkit"
 	"holdfast/recovery/settings"
 	"holdfast/vault"
@@ -31,7 +32,6 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/replica/lookup"
 	"holdfast/vault/replica/pointer"
-	"holdfast/vault/replica/poll"
 )
 
 // recoverLife is how long a recovered machine may read before it has to show the

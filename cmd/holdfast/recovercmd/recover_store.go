@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
 	"holdfast/store/seats"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/denial"
 )
 
 // openStore lets this machine run the store in the folders of --store, and returns its addresses.

@@ -10,8 +10,8 @@ import (
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/p2p"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 func TestAStoreThatIsGoneGetsAShortError(t *testing.T) {

@@ -11,11 +11,11 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

@@ -10,11 +10,11 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/datakind"
 	"holdfast/vault/deletion/longpast"
-	"holdfast/vault/replica/poll"
 )
 
 // listHeldStates prints the held states of the buckets, and returns how many there are.

@@ -15,10 +15,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/incident"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/visit"
 )
 

@@ -15,12 +15,12 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/recovery/settings"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/restore"
 )
 

@@ -11,10 +11,10 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/buckets/buckettree"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/restore"
 )
 

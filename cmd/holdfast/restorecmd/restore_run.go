@@ -12,11 +12,11 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/p2p/poll"
 	"holdfast/recovery/settings"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/restore"
 )
 

@@ -16,10 +16,10 @@ import (
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/devices"
 	"holdfast/vault/jobs"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds what a setup.Run needs of the command: the work of other commands, and the words for its events.

@@ -17,13 +17,13 @@ import (
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault"
 	"holdfast/vault/buckets/buckettree"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
-	"holdfast/vault/replica/poll"
 )
 
 // HintRestoreBucket is the command that restores a bucket.

@@ -12,12 +12,12 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/snapshot"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // SplitRef parts SNAP:PATH. SNAP comes as the catalog reads it, so that Latest is latest everywhere.

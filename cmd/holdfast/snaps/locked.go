@@ -11,11 +11,11 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/buckets/buckettree"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/datakind"
-	"holdfast/vault/replica/poll"
 )
 
 // VersionsHelp describes the flag --versions.

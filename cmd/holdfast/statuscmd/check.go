@@ -23,12 +23,12 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/check"
 	"holdfast/vault/datakind"
 	"holdfast/vault/object"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -11,7 +11,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/status"
 )
 

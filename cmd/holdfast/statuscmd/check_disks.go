@@ -8,8 +8,8 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/check"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/check"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -9,8 +9,8 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/poll"
 	"holdfast/placement/sites"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

@@ -16,8 +16,8 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

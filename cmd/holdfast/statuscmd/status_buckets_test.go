@@ -13,10 +13,10 @@ import (
 	"holdfast/health"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/poll"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/check"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

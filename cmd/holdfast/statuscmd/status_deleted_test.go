@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

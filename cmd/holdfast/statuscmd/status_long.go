@@ -15,7 +15,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // printLong is the form for a pipe, and for --verbose.

@@ -13,13 +13,13 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
 	"holdfast/placement/margin"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/drillbook"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/status"
 )
 

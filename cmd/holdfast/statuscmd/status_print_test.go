@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/status"
 )
 

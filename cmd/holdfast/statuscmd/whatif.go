@@ -16,10 +16,10 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

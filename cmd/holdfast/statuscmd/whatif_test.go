@@ -9,8 +9,8 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

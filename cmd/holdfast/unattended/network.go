@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/pace"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/erasure"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/holders"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/status"
 )
 

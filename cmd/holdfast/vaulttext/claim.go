@@ -13,12 +13,12 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // Claimed says what a machine has come to, and how sure it is of the newest head.

@@ -20,9 +20,9 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/visit"
 )
 

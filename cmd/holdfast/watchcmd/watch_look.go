@@ -12,11 +12,11 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 // look checks a vault once. The error says that a request or a drill may have been missed; the facts come with it.

@@ -25,10 +25,10 @@ import (
 	"holdfast/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/notify"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/news"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // News reach the command, the webhook and the mailbox as they are, and nothing that others

@@ -5,9 +5,9 @@ import (
 	"errors"
 
 	"holdfast/bucket/tablestore"
+	"holdfast/p2p/poll"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // WithLedger is OpenWith for a caller that reads more than one table. Dir is for its temporary files.

@@ -9,11 +9,11 @@ import (
 	"holdfast/bucket/locked"
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/vault/buckets/buckettree"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // OpenWithHolds is Open for a reader of locked versions. If the newest state cannot be read, and commits are held, it returns

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"holdfast/bucket/tablestore"
+	"holdfast/p2p/poll"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // OpenLogsAreWhole reports whether the seats that answer can deliver all acknowledged writes that no commit has yet. Sync

@@ -7,8 +7,8 @@ import (
 	"holdfast/bucket"
 	"holdfast/bucket/table"
 	"holdfast/bucket/tablestore"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Selector is an Opener for some rows.

@@ -11,11 +11,11 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

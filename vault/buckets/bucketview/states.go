@@ -5,9 +5,9 @@ import (
 
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // HeldStates lists the states of the buckets that holds keep, through a replica whose Sync has just given st.

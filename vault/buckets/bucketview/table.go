@@ -16,13 +16,13 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/vault/buckets/buckettree"
 	"holdfast/vault/buckets/commits"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // ErrStale says that a table was read from too few nodes to be sure of its end.

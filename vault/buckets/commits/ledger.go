@@ -10,11 +10,11 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/content"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/poll"
 )
 
 // Ledger is a tablestore.Ledger that only reads. It is safe for concurrent use. Logs, Now, and ReadRow of a

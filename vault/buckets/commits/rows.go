@@ -9,12 +9,12 @@ import (
 	"holdfast/bucket/table"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/content"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/segments"
 )
 

@@ -9,11 +9,11 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/store/seats"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

@@ -11,10 +11,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica"
-	"holdfast/vault/replica/denial"
 	"holdfast/vault/replica/lookup"
-	"holdfast/vault/replica/poll"
 )
 
 // listLimit is how long a member may take for a long history.

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // searchLimit is how long one member's lanes are searched. The next member is asked for the rest.

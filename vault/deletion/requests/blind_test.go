@@ -9,9 +9,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
-	"holdfast/vault/replica/poll"
 )
 
 // collector is a member that shows one case, and keeps the opinions that it gets.

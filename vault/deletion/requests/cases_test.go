@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // TestConclude: what a case seems to be takes as many members as are needed to act. Of

@@ -10,8 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 )
 
 // This file holds how the cases that members show are put together.

@@ -8,7 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // This file holds the rule of how far a client takes a request to have come, when members disagree.

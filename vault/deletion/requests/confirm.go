@@ -8,8 +8,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/ledger"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/poll"
 )
 
 // Confirmed is what is known of the share of one guardian of the charter in force.

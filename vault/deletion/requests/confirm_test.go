@@ -10,9 +10,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
-	"holdfast/vault/replica/poll"
 )
 
 // newCircle is a chamber whose three guardians have shares.

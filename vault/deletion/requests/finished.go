@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/releases"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // Free returns up to ledger.MaxTargets segments that a quorum of the members finds free

@@ -5,7 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // HalfTakenBack reports whether of each request a release is half taken back.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

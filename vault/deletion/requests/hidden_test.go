@@ -8,9 +8,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/deletion/requeststest"
-	"holdfast/vault/replica/poll"
 )
 
 // callsVoid is a member that shows every request as void, and consents all the same.

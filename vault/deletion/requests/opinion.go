@@ -11,8 +11,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 )
 
 // What can be wrong with the name of a request.

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // The other members have left it out. This one is of an earlier version, lags or lies.

@@ -10,11 +10,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // ErrNeedsOwner says that only the owner may ask: in a vault without guardians nobody

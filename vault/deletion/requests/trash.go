@@ -11,8 +11,8 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

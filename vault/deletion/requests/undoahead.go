@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // undoOrder returns the releases that an undo of some cases has to cover. Proved ones come first: strangers

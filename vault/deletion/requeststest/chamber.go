@@ -10,8 +10,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

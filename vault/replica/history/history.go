@@ -11,9 +11,9 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/poll"
 )
 
 // Link is an entry that a quorum has certified, as this machine has verified it.

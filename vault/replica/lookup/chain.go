@@ -8,7 +8,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // ErrOutdated says that the newest charter at hand has a successor.

@@ -13,11 +13,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 // What can be wrong with words.

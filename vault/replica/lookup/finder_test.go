@@ -16,8 +16,8 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc/pipenet"
-	"holdfast/vault/replica/poll"
 )
 
 func (t teller) Vaults(context.Context, [ident.HashSize]byte) ([]ident.Signed, error) {

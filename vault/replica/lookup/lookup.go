@@ -9,11 +9,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/denial"
-	"holdfast/vault/replica/poll"
 )
 
 // Lookup names a vault and where to ask for it. Whoever knows a vault's ID can read

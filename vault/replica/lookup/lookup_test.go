@@ -13,8 +13,8 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc/pipenet"
-	"holdfast/vault/replica/poll"
 )
 
 // A node that shows the right charter with a false signature hides nothing.

@@ -14,9 +14,9 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/poll"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/rpc/pipenet"
-	"holdfast/vault/replica/poll"
 )
 
 const successionSize = 1 << 20

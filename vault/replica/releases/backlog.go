@@ -4,7 +4,7 @@ import (
 	"context"
 	"maps"
 
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // AskAll is Ask for a reader that keeps no cache, and so would never get past the oldest certificates. It

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
-	"holdfast/vault/replica/poll"
 	"holdfast/vault/replica/releases"
 )
 

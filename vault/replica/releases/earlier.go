@@ -6,8 +6,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule of what a certificate of an earlier charter is worth. Whoever keeps one

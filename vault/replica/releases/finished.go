@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // This file holds the rule of when a release is finished. Its certificate and request are then dropped, and only

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // This file holds the rule of when routine expiry is far larger than usual. A job takes snapshots as they come due,

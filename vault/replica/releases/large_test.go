@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/releases"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // A finished release is put back among Certs, without its certificate, when something new is about its request

@@ -13,7 +13,7 @@ import (
 	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // Set is what this machine has seen certified of what the vault let go of. Each certificate was

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/pace"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // A machine without a cache learns the finished releases from one member's list, which the others confirm by its

@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // A certificate names its request only by CID, and a release is announced with its request. This file

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
-	"holdfast/vault/replica/poll"
 )
 
 // Unusual returns the requests for routine expiry that are news to a device: those that are far larger than

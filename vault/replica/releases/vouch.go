@@ -5,7 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 // This file holds the rule of whose word is enough for a release to count as finished.

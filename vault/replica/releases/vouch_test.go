@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault/replica/poll"
+	"holdfast/p2p/poll"
 )
 
 func TestWhoseWordCounts(t *testing.T) {

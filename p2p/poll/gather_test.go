@@ -12,7 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/replica/straggler"
+	"holdfast/p2p/straggler"
 )
 
 func someMembers(n int) []ledger.Member {

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/denial"
 )
 
 // RefusedError is what is left of an entry that found no quorum.

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"holdfast/internal/prose"
+	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/store/seats"
-	"holdfast/vault/replica/denial"
 )
 
 // Miss notes a member that has not served a question.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica/denial"
+	"holdfast/p2p/denial"
 )
 
 // Standing says how fresh a view is that so many members have answered for.

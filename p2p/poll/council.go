@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/vault/replica/straggler"
+	"holdfast/p2p/straggler"
 )
 
 // Council is a vault's members as somebody with a say about requests sees them: a

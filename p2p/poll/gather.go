@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/pace"
 	"holdfast/ledger"
-	"holdfast/vault/replica/straggler"
+	"holdfast/p2p/straggler"
 )
 
 // Answer is what one member said, or why it said nothing.
