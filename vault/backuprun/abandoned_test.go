@@ -40,7 +40,7 @@ func TestAbandonedEntryKeepsNoNewMemberOut(t *testing.T) {
 	must(t, err)
 	_, err = s.Replica.Member(newcomer).Accept(ctx, s.Replica.Profile.Charter)
 	must(t, err)
-	must(t, s.Replica.CatchUp(ctx, newcomer, first.Owner, 0))
+	must(t, s.Replica.Driver().CatchUp(ctx, newcomer, first.Owner, 0))
 	head, _ := s.Replica.History.Head(first.Owner)
 	owner := ledgertest.Lane{Vault: &ledgertest.Vault{Signed: s.Replica.Profile.Charter, Charter: first}, Key: kit.Entropy.OwnerKey(), Height: head.Entry.Height, Head: head.CID}
 	abandoned := owner.Revoke(ledgertest.Key("device").Public())
@@ -52,7 +52,7 @@ func TestAbandonedEntryKeepsNoNewMemberOut(t *testing.T) {
 	}
 	cert, err := ledger.NewCertificate(votes, first)
 	must(t, err)
-	must(t, s.Replica.Adopt(ctx, newcomer, ledger.Link{Entry: abandoned.Signed, Cert: cert, Body: abandoned.Body}))
+	must(t, s.Replica.Driver().Adopt(ctx, newcomer, ledger.Link{Entry: abandoned.Signed, Cert: cert, Body: abandoned.Body}))
 	s.Close()
 
 	m.joinAs(t, kit.Entropy, "second", ledger.Append)

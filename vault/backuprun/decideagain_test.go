@@ -75,7 +75,7 @@ func (o *ownerMachine) leaveUndecided(kind ledger.Kind) {
 	link.Cert = sessiontest.Certificate(o.t, s, key, ledger.Proposal{Place: sessiontest.PlaceOf(s, e, 0), Entry: e.CID()}, link)
 	promise(o.t, s, key, sessiontest.PlaceOf(s, e, 1))
 	for _, m := range s.Replica.Charter().Members {
-		o.check(s.Replica.Adopt(ctx, m, link))
+		o.check(s.Replica.Driver().Adopt(ctx, m, link))
 	}
 }
 

@@ -31,7 +31,7 @@ func certifiedLater(t *testing.T, s *vault.Session, members []ledger.Member, att
 	proposal, err := ledger.SignProposal(s.Replica.Profile.Device, ledger.Proposal{Place: at, Entry: signed.CID(), Reports: reports})
 	must(t, err)
 	for _, m := range members {
-		vote, err := s.Replica.AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
+		vote, err := s.Replica.Driver().AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
 		must(t, err)
 		votes = append(votes, vote)
 	}

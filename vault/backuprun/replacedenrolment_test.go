@@ -76,7 +76,7 @@ func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 		reports = append(reports, report)
 	}
 	for _, member := range members {
-		must(t, s.Replica.Adopt(t.Context(), member, enrolment))
+		must(t, s.Replica.Driver().Adopt(t.Context(), member, enrolment))
 	}
 	thief := m
 	thief.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}

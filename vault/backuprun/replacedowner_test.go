@@ -96,7 +96,7 @@ func TestReplacedEnrolmentGivesNoKeys(t *testing.T) {
 		_, err := m.net.Break(t.Context(), testnet.Kill, node(member))
 		must(t, err)
 	}
-	must(t, s.Replica.Adopt(t.Context(), members[0], thiefs))
+	must(t, s.Replica.Driver().Adopt(t.Context(), members[0], thiefs))
 	s.Close()
 	join := devices.JoinOptions{Invite: invite, Options: m.opts}
 	_, early := devices.Join(t.Context(), host.home, join)
@@ -140,7 +140,7 @@ func TestLaterEntrySettlesTheHead(t *testing.T) {
 	between := revoke("replaced", p)
 	again := revoke("final", laterAttempt(t, s, owner, p.Place))
 	acks := acknowledge(t, s, members[1:], again)
-	must(t, s.Replica.Adopt(t.Context(), members[0], first))
+	must(t, s.Replica.Driver().Adopt(t.Context(), members[0], first))
 
 	// What the reader keeps of the entry that a liar shows it.
 	show := func(l ledger.Link) {

@@ -173,7 +173,7 @@ func voteOf(t *testing.T, s *vault.Session, members []ledger.Member, signed iden
 		t.Fatal(err)
 	}
 	for _, m := range members {
-		vote, err := s.Replica.AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
+		vote, err := s.Replica.Driver().AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
 		if err != nil {
 			t.Fatal(err)
 		}

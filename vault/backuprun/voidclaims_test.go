@@ -72,7 +72,7 @@ func TestReplacedClaimsPoisonNoBackup(t *testing.T) {
 	link.Cert = sessiontest.Certificate(t, thief, key, ledger.Proposal{Place: at, Entry: claims.CID()}, link)
 	later := laterAttempt(t, thief, key, at)
 	for _, member := range members {
-		must(t, thief.Replica.Adopt(t.Context(), member, link))
+		must(t, thief.Replica.Driver().Adopt(t.Context(), member, link))
 	}
 
 	s = m.begin(t)

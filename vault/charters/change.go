@@ -357,7 +357,7 @@ func (chg *Changer) freezeAndAppend(ctx context.Context, owner ident.PrivateKey,
 	var failed error
 	for round := range maxRounds {
 		begun, limit := time.Now(), chg.transferLimit(round)
-		freezes, err := chg.freeze(ctx, p.Signed, limit)
+		freezes, err := chg.Driver().Freeze(ctx, chg.freezing(p.Signed, limit))
 		if errors.Is(err, poll.ErrNoQuorum) && ctx.Err() == nil && time.Since(begun) >= limit {
 			failed = err // the line may only be slow
 			continue

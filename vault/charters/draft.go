@@ -224,10 +224,10 @@ func (chg *Changer) admit(ctx context.Context, m ledger.Member) error {
 	}
 	var falsePast error
 	for _, lane := range lanes {
-		err := chg.handLane(ctx, m, lane)
+		err := chg.Driver().HandLane(ctx, m, lane)
 		if lane == chg.Charter().Owner && conflicts(err) {
 			if err = chg.handSuccessions(ctx, m); err == nil {
-				err = chg.handLane(ctx, m, lane)
+				err = chg.Driver().HandLane(ctx, m, lane)
 			}
 		}
 		switch {
@@ -245,23 +245,6 @@ func (chg *Changer) admit(ctx context.Context, m ledger.Member) error {
 // rival that no member has. The successor decides between them, and the node signs once it holds the start.
 func (chg *Changer) hasRival(lane ident.PublicKey, err error) bool {
 	return lane != chg.Charter().Owner && errors.Is(err, ledger.ErrStale) && poll.HeadOf(err) >= chg.History.Height(lane)
-}
-
-// handLane hands a member what it lacks of a lane: it is asked where it stands by being
-// given the newest entry.
-func (chg *Changer) handLane(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
-	head, ok := chg.History.Head(lane)
-	if !ok {
-		return nil
-	}
-	err := chg.HandOver(ctx, m, head)
-	if errors.Is(err, ledger.ErrBehind) || errors.Is(err, ledger.ErrCharter) {
-		err = chg.CatchUp(ctx, m, lane, poll.HeadOf(err))
-	}
-	if height := poll.HeadOf(err); errors.Is(err, ledger.ErrFork) && height > 0 { // its head is void
-		err = chg.CatchUp(ctx, m, lane, height-1)
-	}
-	return err
 }
 
 // askForChange signs a request for a successor and hands it to all members. It counts

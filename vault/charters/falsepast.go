@@ -22,7 +22,7 @@ func conflicts(err error) bool {
 // handSuccessions brings a node under the charter in force. It takes a charter even if it refuses its entry.
 func (chg *Changer) handSuccessions(ctx context.Context, m ledger.Member) error {
 	for _, link := range chg.Chain().Successions() {
-		if err := chg.Adopt(ctx, m, link); err != nil && !conflicts(err) && !errors.Is(err, ledger.ErrBehind) {
+		if err := chg.Driver().Adopt(ctx, m, link); err != nil && !conflicts(err) && !errors.Is(err, ledger.ErrBehind) {
 			return err
 		}
 	}

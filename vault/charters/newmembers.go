@@ -43,7 +43,7 @@ func (chg *Changer) prepareNewMembers(ctx context.Context, next ledger.Charter) 
 		_, err := chg.askKey(ctx, m) // without one it does not accept the vault
 		// A former member gives one only after it has learnt of the charter in force.
 		if errors.Is(err, ledger.ErrBehind) {
-			if err = chg.handLane(ctx, m, chg.Charter().Owner); err == nil {
+			if err = chg.Driver().HandLane(ctx, m, chg.Charter().Owner); err == nil {
 				_, err = chg.askKey(ctx, m)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/denial"
+	"holdfast/p2p/driver"
 	"holdfast/p2p/poll"
 )
 
@@ -41,7 +42,7 @@ func (chg *Changer) CheckKnownQuorum(ctx context.Context) error {
 // a request without an answer.
 type freezeTally map[ident.PublicKey]bool
 
-func (t freezeTally) note(answers []poll.Answer[frozen]) {
+func (t freezeTally) note(answers []poll.Answer[driver.Frozen]) {
 	for _, a := range answers {
 		if !denial.In(a.Err) {
 			t[a.Member.Operator] = t[a.Member.Operator] || a.Err == nil

@@ -101,7 +101,7 @@ func (chg *Changer) checkBack(ctx context.Context) error {
 	}
 	// One that has only missed the charter answers in the same way.
 	poll.Gather(ctx, lost, poll.Wait{Enough: len(lost), Limit: poll.AskLimit}, func(ctx context.Context, m ledger.Member) (struct{}, error) {
-		return struct{}{}, chg.handLane(ctx, m, chg.Charter().Owner)
+		return struct{}{}, chg.Driver().HandLane(ctx, m, chg.Charter().Owner)
 	})
 	if _, err := chg.Sync(ctx); err != nil {
 		return err

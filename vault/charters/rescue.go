@@ -211,7 +211,7 @@ func (chg *Changer) LossOf(ctx context.Context, m ledger.Member) (ledger.LossPro
 		if err := chg.admit(ctx, m); err != nil {
 			return ledger.LossProof{}, err
 		}
-	} else if err := chg.handLane(ctx, m, chg.Charter().Owner); err != nil {
+	} else if err := chg.Driver().HandLane(ctx, m, chg.Charter().Owner); err != nil {
 		chg.Options.Log.Debug("a member did not accept the owner's lane", "member", m.Name, "error", err)
 	}
 	signed, err := chg.Member(m).Loss(ctx, chg.Vault(), ledger.KeyNonce(chg.Charter().CID()))
@@ -316,7 +316,7 @@ func (chg *Changer) freezeMost(ctx context.Context, electorate ledger.Charter, s
 	}
 	for ; ; able-- {
 		chg.VoteAs(electorate.Needing(able))
-		freezes, err := chg.freezeForRescue(ctx, successor, limit)
+		freezes, err := chg.Driver().FreezeForRescue(ctx, chg.freezing(successor, limit), chg.DeviceHeads())
 		if !errors.Is(err, poll.ErrNoQuorum) || able <= electorate.Quorum() || ctx.Err() != nil || chg.Charter().CID() != electorate.CID() {
 			return freezes, err
 		}

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/p2p/poll"
+	"holdfast/p2p/driver"
 	"holdfast/vault/replica/history"
 )
 
@@ -94,28 +92,28 @@ func (rep *Replica) offer(ctx context.Context, key ident.PrivateKey, signed iden
 	if err != nil {
 		return Final{}, fmt.Errorf("offer entry: %w", err)
 	}
-	o := rep.newOffering(key, e, signed, body)
+	o := rep.Driver().Offer(driver.LaneKey{Key: key}, e, ledger.Link{V: 1, Entry: signed, Body: body})
 	// What keeps members from an old entry of the owner, like a freeze or a limit, may end only with his next one.
-	o.optional = resumed && e.Lane == rep.charter.Owner
+	o.Optional = resumed && e.Lane == rep.charter.Owner
 	if resumed && e.Kind == ledger.KindSnapshot && !rep.held(ctx, e, body) {
-		if err := o.abandon(ctx, errUnheld); err != nil {
+		if err := o.Abandon(ctx, rep.freeFloor(e.Lane), errUnheld); err != nil {
 			return Final{}, fmt.Errorf("append entry %d: %w", e.Height, err)
 		}
 	}
-	d, err := o.run(ctx)
+	d, err := o.Run(ctx)
 	if err != nil {
 		return Final{}, fmt.Errorf("append entry %d: %w", e.Height, err)
 	}
-	if resumed || d.entry.CID() != e.CID() {
-		rep.warnOfEnrolment(d.entry, d.link.Body)
+	if resumed || d.Entry().CID() != e.CID() {
+		rep.warnOfEnrolment(d.Entry(), d.Body())
 	}
 	f, err := rep.made(d)
-	if err == nil && d.entry.Kind.Succeeds() {
-		err = rep.succeed(ctx, d.final())
+	if err == nil && d.Entry().Kind.Succeeds() {
+		err = rep.succeed(ctx, d.Final())
 	}
-	if err == nil && d.entry.CID() != e.CID() {
+	if err == nil && d.Entry().CID() != e.CID() {
 		rep.Flush()
-		return Final{}, fmt.Errorf("append entry %d: %w: %.8s", e.Height, ErrOvertaken, d.entry.CID().Hex())
+		return Final{}, fmt.Errorf("append entry %d: %w: %.8s", e.Height, ErrOvertaken, d.Entry().CID().Hex())
 	}
 	return f, err
 }
@@ -137,23 +135,20 @@ func (rep *Replica) warnOfEnrolment(e ledger.Entry, body []byte) {
 
 // made takes a final entry into the history. Its draft is removed, with what else is
 // left for later.
-func (rep *Replica) made(d *decision) (Final, error) {
-	e, body := d.entry, d.link.Body
-	encoded, err := ledger.Link{V: 1, Entry: d.link.Entry, Cert: d.cert}.Encode()
+func (rep *Replica) made(d *driver.Decision) (Final, error) {
+	e, body := d.Entry(), d.Body()
+	encoded, err := d.Certified().Encode()
 	if err != nil {
 		return Final{}, err
 	}
-	l := history.Link{CID: e.CID(), Entry: e, Time: d.certificate.Time()}
+	l := history.Link{CID: e.CID(), Entry: e, Time: d.Time()}
 	if err := rep.History.CheckNext(e); err == nil {
 		rep.History.Add(l)
 		if e.Lane == rep.charter.Owner {
 			_ = rep.applyBody(l, body) // the entry is final, and a quorum has checked its body
 		}
 	}
-	rep.proofs = map[ident.CID][]ident.Signed{}
-	if d.place.Attempt > 0 {
-		rep.proofs[l.CID] = d.acks
-	}
+	rep.offers.NoteFinal(d)
 	heads, draft := rep.History.Heads(), rep.DraftPath(e.Lane) // the charter may change meanwhile
 	rep.later.do(func() error {
 		rep.History.CacheBody(l, body)
@@ -166,49 +161,7 @@ func (rep *Replica) made(d *decision) (Final, error) {
 	if e.Kind == ledger.KindSnapshot && rep.Options.Stored != nil {
 		rep.Options.Stored(rep.vault)
 	}
-	return Final{l, len(d.acks), len(rep.charter.Members)}, nil
-}
-
-// AskVote asks one member for its vote; one that is behind, or has a head that lost its
-// place, is brought up to date first.
-func (rep *Replica) AskVote(ctx context.Context, m ledger.Member, at ledger.Place, proposal ident.Signed, l ledger.Link) (ident.Signed, error) {
-	vote, err := rep.Member(m).Propose(ctx, rep.vault, proposal, l.Entry, l.Body)
-	if errors.Is(err, ledger.ErrBehind) || errors.Is(err, ledger.ErrFork) {
-		if err := rep.bringUp(ctx, m, at.Lane); err != nil {
-			return vote, fmt.Errorf("bring %s up to date: %w", m.Name, err)
-		}
-		vote, err = rep.Member(m).Propose(ctx, rep.vault, proposal, l.Entry, l.Body)
-	}
-	if err != nil {
-		return vote, err
-	}
-	v, err := ledger.VerifyVote(vote, rep.charter)
-	if err != nil {
-		return vote, err
-	}
-	if v.Operator != m.Operator || v.Place != at || v.Entry != l.Entry.CID() {
-		return vote, fmt.Errorf("vote of %s: %w", m.Name, poll.ErrFork)
-	}
-	return vote, nil
-}
-
-// bringUp hands a member what it lacks of the owner's lane and of a lane; of all lanes
-// for an entry of the owner's.
-func (rep *Replica) bringUp(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
-	h, err := rep.headsOf(ctx, m, [16]byte{})
-	if err != nil {
-		return err
-	}
-	lanes := []ident.PublicKey{rep.charter.Owner, lane}
-	if lane == rep.charter.Owner { // a charter takes every lane for granted
-		lanes = slices.Collect(maps.Keys(rep.History.Lanes))
-	}
-	for _, l := range lanes {
-		if err := rep.CatchUp(ctx, m, l, rep.below(h.Lane(l))); err != nil {
-			return err
-		}
-	}
-	return nil
+	return Final{l, d.Acks(), len(rep.charter.Members)}, nil
 }
 
 // Resume finishes what an interrupted run has begun in this device's lane. It is called before a
@@ -284,7 +237,7 @@ func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) erro
 		if lock == (ledger.Lock{}) {
 			continue
 		}
-		link, e, err := rep.entryFrom(ctx, a.Member, lock.Entry)
+		link, e, err := rep.Driver().EntryFrom(ctx, a.Member, lock.Entry)
 		if err == nil {
 			// A liar can name any entry that the key has signed. One above a gap could be neither finished nor given up.
 			if _, ok := rep.pending(link.Entry, key.Public()); !ok || e.Height != rep.History.Height(e.Lane)+1 {

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/driver"
 	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
@@ -195,7 +196,7 @@ func (rep *Replica) sawInForce(ctx context.Context) bool {
 func (rep *Replica) setChain(ctx context.Context, chain ledger.Chain) error {
 	known, before := rep.chain.Len(), rep.charter
 	rep.chain, rep.charter = chain, chain.Current()
-	rep.begun, rep.proofs = map[ident.PublicKey]begunHeight{}, map[ident.CID][]ident.Signed{}
+	rep.offers = driver.Memory{}
 	if err := rep.meet(ctx, before); err != nil { // a full disk must not block a restore
 		rep.Warn("the addresses of new members could not be saved on this machine: %v", err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/driver"
 )
 
 // The head of the owner's lane can be certified while too few members acknowledge it: they have
@@ -51,49 +52,24 @@ func (rep *Replica) DecideAgain(ctx context.Context, owner ident.PrivateKey, res
 	if err != nil {
 		return err
 	}
-	_, cert, err := rep.chain.Verify(link)
-	if err != nil {
+	if _, _, err := rep.chain.Verify(link); err != nil {
 		return err
 	}
-	o := &offering{rep: rep, key: owner, entry: head.Entry, link: ledger.Link{V: 1, Entry: link.Entry, Body: link.Body}, attempt: cert.Attempt}
-	electorate := rep.charter.Electorate(head.Entry)
+	whole := rep.charter
 	if rescue.Defined() && head.Entry.Kind != ledger.KindRescue {
-		electorate, o.rescue, o.basis = rep.charter.Reaffirming(lost), rescue, cert
+		rep.charter = whole.Reaffirming(lost)
+	} else {
+		rep.charter = whole.Electorate(head.Entry)
+		rescue = ident.CID{}
 	}
-	final, err := o.runLater(ctx, electorate)
+	final, err := rep.Driver().DecideLater(ctx, driver.LaneKey{Key: owner}, link, rescue)
+	rep.charter = whole
 	switch {
 	case err != nil:
 		return fmt.Errorf("decide entry %.8s again: %w", head.CID.Hex(), err)
 	case head.Entry.Kind.Succeeds():
 		return rep.succeed(ctx, final)
 	}
-	rep.proofs[head.CID] = final.Acks
+	rep.offers.NoteProof(head.CID, final.Acks)
 	return nil
-}
-
-// runLater has an electorate decide a certified entry at a later attempt, and returns its link
-// with their acks.
-func (o *offering) runLater(ctx context.Context, electorate ledger.Charter) (ledger.Link, error) {
-	whole, entry := o.rep.charter, o.entry.CID()
-	o.rep.charter = electorate
-	defer func() { o.rep.charter = whole }()
-	if _, err := o.next(ctx); err != nil {
-		return ledger.Link{}, err
-	}
-	d, err := o.run(ctx)
-	if o.entry.CID() != entry {
-		err = fmt.Errorf("%w: entry %.8s has taken its place", ErrOvertaken, o.entry.CID().Hex())
-	}
-	if err != nil {
-		return ledger.Link{}, err
-	}
-	return d.final(), nil
-}
-
-// combine makes the certificate of a quorum's votes for the entry.
-func (o *offering) combine(votes []ident.Signed) ([]byte, ledger.Certificate, error) {
-	if o.rescue.Defined() {
-		return ledger.Reaffirm(o.basis, votes, o.rep.charter)
-	}
-	return ledger.MakeCertificate(votes, o.rep.charter)
 }

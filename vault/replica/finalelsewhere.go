@@ -28,7 +28,7 @@ func (rep *Replica) MakeFinal(ctx context.Context, l history.Link) error {
 	quorum := rep.charter.Quorum()
 	wait := poll.Wait{Enough: quorum, Grace: poll.AskGrace, Limit: poll.WriteLimit}
 	answers := poll.Gather(ctx, rep.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
-		if err := rep.bringUp(ctx, m, l.Entry.Lane); err != nil {
+		if err := rep.Driver().BringUp(ctx, m, l.Entry.Lane); err != nil {
 			return struct{}{}, err
 		}
 		return struct{}{}, rep.askAck(ctx, m, l, link.Cert)

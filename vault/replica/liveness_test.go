@@ -15,7 +15,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 )
 
@@ -174,22 +173,6 @@ func (s *stage) mend(l *liar) {
 	s.locked(func() {
 		for n := range 3 {
 			l.other(n).meddle = nil
-		}
-	})
-}
-
-// A liar can raise an honest member's floor once for each attempt that it has kept. The present time is above them all.
-func TestSecondFloorCountsAsThePresent(t *testing.T) {
-	t.Parallel()
-	onStage(t, false, func(s *stage) {
-		rep := s.replica()
-		defer s.close(rep)
-		o, member := &offering{rep: rep, attempt: 1}, s.vault.Charter.Members[0].Operator
-		for _, step := range []struct{ named, want int64 }{{5, 5}, {9, ledger.Millis(time.Now())}} {
-			passed := o.passClaimed(poll.RefusedError{Floors: map[ident.PublicKey]int64{member: step.named}})
-			if o.attempt = o.later(); !passed || o.attempt != step.want+1 {
-				s.t.Errorf("floor %d: passed %v, next attempt %d, want %d", step.named, passed, o.attempt, step.want+1)
-			}
 		}
 	})
 }

@@ -2,9 +2,7 @@ package replica
 
 import (
 	"context"
-	"fmt"
 
-	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 )
@@ -27,35 +25,4 @@ func (rep *Replica) lockedBody(ctx context.Context, e ledger.Entry, m ledger.Mem
 		defer cancel()
 	}
 	return rep.bodyFirstOf(ctx, e.Body, m)
-}
-
-// lockedEntry fetches an entry with its body from one member. The caller limits the time.
-func (rep *Replica) lockedEntry(ctx context.Context, m ledger.Member, entry ident.CID) (ledger.Link, error) {
-	link, e, err := rep.entryFrom(ctx, m, entry)
-	if err == nil {
-		link.Body, err = rep.Member(m).Body(ctx, rep.vault, e.Body)
-	}
-	return link, err
-}
-
-// entryFrom fetches an entry that a member has locked, without its body.
-func (rep *Replica) entryFrom(ctx context.Context, m ledger.Member, entry ident.CID) (ledger.Link, ledger.Entry, error) {
-	ctx, cancel := context.WithTimeout(ctx, linksLimit)
-	defer cancel()
-	p, err := rep.Member(m).Entry(ctx, rep.vault, entry)
-	if err != nil {
-		return ledger.Link{}, ledger.Entry{}, err
-	}
-	link, err := ledger.ParseLink(p)
-	if err != nil {
-		return link, ledger.Entry{}, err
-	}
-	e, err := ledger.VerifyEntry(link.Entry)
-	if err != nil {
-		return link, e, err
-	}
-	if e.CID() != entry || e.Vault != rep.vault {
-		return link, e, fmt.Errorf("locked entry: %w", poll.ErrFork)
-	}
-	return link, e, nil
 }

@@ -60,7 +60,6 @@ func open(ctx context.Context, h local.Home, name string, o local.Options, last 
 func New(h local.Home, p local.Profile, chain ledger.Chain, o local.Options) *Replica {
 	rep := &Replica{
 		Home: h, Profile: p, Options: o.WithDefaults(), chain: chain, charter: chain.Current(), vault: chain.ID(),
-		begun: map[ident.PublicKey]begunHeight{}, proofs: map[ident.CID][]ident.Signed{},
 		overdue: map[ident.PublicKey]time.Duration{},
 	}
 	rep.clock = newClock(rep.Options.Now)

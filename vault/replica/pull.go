@@ -11,12 +11,13 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/driver"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/poll"
 )
 
 // errUnproved says of a member that it names entries which it does not show.
-var errUnproved = fmt.Errorf("%w: it lists entries that it cannot send", poll.ErrFork)
+var errUnproved = driver.ErrUnproved
 
 // claim is the head that a member says it has in a lane.
 type claim struct {

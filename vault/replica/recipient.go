@@ -29,7 +29,7 @@ func (rep *Replica) CheckRecipient(ctx context.Context) error {
 			return err
 		}
 		answers = poll.Gather(ctx, rep.charter.Members, poll.Wait{Enough: need, Limit: poll.AskLimit}, func(ctx context.Context, m ledger.Member) (ledger.Heads, error) {
-			h, err := rep.headsOf(ctx, m, nonce)
+			h, err := rep.Driver().HeadsOf(ctx, m, nonce)
 			if err == nil && !rep.knowsNoSuccessor(h) {
 				err = errUnproved
 			}

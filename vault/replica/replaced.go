@@ -22,7 +22,7 @@ func (rep *Replica) follow(ctx context.Context, answers []poll.Answer[ledger.Hea
 			continue
 		}
 		for _, l := range a.Value.Lanes {
-			if rep.agrees(l) {
+			if rep.Driver().Agrees(l) {
 				continue
 			}
 			if err := rep.replaceHead(ctx, a.Member, l.Lane, ident.CID{}); err != nil && (ctx.Err() != nil || errors.Is(err, errTwoCertificates)) {
@@ -31,13 +31,6 @@ func (rep *Replica) follow(ctx context.Context, answers []poll.Answer[ledger.Hea
 		}
 	}
 	return nil
-}
-
-// agrees reports whether a member's head of a lane is no other entry than the one that
-// stands at its height here.
-func (rep *Replica) agrees(l ledger.LaneHead) bool {
-	here := rep.History.Lanes[l.Lane]
-	return l.Height < 1 || l.Height > int64(len(here)) || here[l.Height-1].CID == l.Entry
 }
 
 // errTwoCertificates says that more members than may lie have signed two entries at one

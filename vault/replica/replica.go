@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/p2p/driver"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
@@ -55,8 +56,7 @@ type Replica struct {
 
 	overdue map[ident.PublicKey]time.Duration // what members' links have taken in this Sync, beyond their worth
 
-	begun  map[ident.PublicKey]begunHeight // lanes in which an entry was given up
-	proofs map[ident.CID][]ident.Signed    // acks that prove a lane's head final, where its attempt is above 0
+	offers driver.Memory // under the charter in force
 
 	leaving map[ident.CID]bool // segments that members called closing
 	signed  map[ident.CID]bool // see FindForeign; nil before

@@ -192,9 +192,9 @@ func TestSlowMemberHoldsNoCommandUp(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			o := &offering{rep: s.Replica, entry: e}
-			err = o.become(t.Context(), e.CID(), []ledger.Report{report})
-			if err != nil || ident.SumDagCBOR(o.link.Body) != e.Body {
+			reported, _ := report.Certificate()
+			link, _, err := s.Driver().FetchReported(t.Context(), s.charter.Members[1], reported)
+			if err != nil || ident.SumDagCBOR(link.Body) != e.Body {
 				t.Fatalf("no body: %v", err)
 			}
 		},

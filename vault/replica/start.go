@@ -1,12 +1,8 @@
 package replica
 
 import (
-	"context"
-	"fmt"
-
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/p2p/poll"
 )
 
 // HasCertificate reports whether an entry is in the history, with a certificate of at least that attempt.
@@ -33,29 +29,4 @@ func (rep *Replica) DeviceHeads() map[ident.PublicKey]ledger.LaneStart {
 		}
 	}
 	return heads
-}
-
-// FetchStart has a member prove an entry of its freeze: a head of the history, or a rival of one.
-// It returns the link with the body, and a certificate of at least the attempt that is named.
-func (rep *Replica) FetchStart(ctx context.Context, m ledger.Member, l ledger.LaneStart) (ledger.Link, error) {
-	links := rep.History.Lanes[l.Lane]
-	if l.Height > int64(len(links)) {
-		return ledger.Link{}, fmt.Errorf("freeze of %s: %w", m.Name, errUnproved)
-	}
-	link, err := rep.lockedEntry(ctx, m, l.Entry)
-	if err != nil {
-		return ledger.Link{}, err
-	}
-	e, c, err := rep.chain.Verify(link)
-	if err != nil {
-		return ledger.Link{}, err
-	}
-	here := links[l.Height-1]
-	placed := e.Lane == l.Lane && e.Height == l.Height && e.Prev == here.Entry.Prev
-	// Members keep no rival above MaxAttempt, nor one below the head.
-	rival := l.Height == int64(len(links)) && c.Attempt <= ledger.MaxAttempt
-	if link.Cert.IsZero() || link.Body == nil || c.Attempt < l.Attempt || !placed || here.CID != l.Entry && !rival {
-		return ledger.Link{}, fmt.Errorf("freeze of %s: %w", m.Name, poll.ErrFork)
-	}
-	return link, nil
 }

@@ -2,12 +2,12 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/driver"
 	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
 )
@@ -53,7 +53,7 @@ func (rep *Replica) completeCharter(ctx context.Context) (bool, error) {
 // over to it, with all members that can be reached.
 func (rep *Replica) succeed(ctx context.Context, link ledger.Link) error {
 	if len(link.Acks) == 0 {
-		acks, err := rep.acksOf(ctx, link)
+		acks, err := rep.Driver().AcksOf(ctx, link)
 		if err != nil {
 			return err
 		}
@@ -67,27 +67,8 @@ func (rep *Replica) succeed(ctx context.Context, link ledger.Link) error {
 	if err := rep.setChain(ctx, chain); err != nil {
 		return err
 	}
-	rep.tell(ctx, union(before.Members, rep.charter.Members), link)
+	rep.Driver().Tell(ctx, driver.Union(before.Members, rep.charter.Members), link)
 	return nil
-}
-
-// final returns the link of an entry that a quorum has acknowledged, with the acks, in
-// the order of their operators.
-func (d *decision) final() ledger.Link {
-	l := d.link
-	l.Cert = d.cert
-	by := map[ident.PublicKey]ident.Signed{}
-	for _, signed := range d.acks {
-		if a, err := ledger.VerifyAck(signed, d.rep.charter); err == nil {
-			by[a.Operator] = signed
-		}
-	}
-	for _, m := range d.rep.charter.Members {
-		if signed, ok := by[m.Operator]; ok {
-			l.Acks = append(l.Acks, signed)
-		}
-	}
-	return l
 }
 
 // succession returns the link by which an entry brought a charter into force, with body
@@ -99,95 +80,6 @@ func (rep *Replica) succession(entry ident.CID) (ledger.Link, bool) {
 		}
 	}
 	return ledger.Link{}, false
-}
-
-// acksOf asks all members for their acks of a certified entry, in the order of their
-// operators. A member that has not seen the entry gets it.
-func (rep *Replica) acksOf(ctx context.Context, link ledger.Link) ([]ident.Signed, error) {
-	e, cert, err := rep.chain.Verify(link)
-	if err != nil {
-		return nil, err
-	}
-	quorum := rep.charter.Electorate(e).Quorum()
-	wait := poll.Wait{Enough: quorum, Grace: poll.AskGrace, Limit: poll.WriteLimit}
-	answers := poll.Gather(ctx, rep.charter.Members, wait, func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
-		return rep.ackOf(ctx, m, link, e, cert)
-	})
-	var acks []ident.Signed
-	for _, a := range answers {
-		if a.Err == nil && len(acks) < quorum {
-			acks = append(acks, a.Value)
-		}
-	}
-	if len(acks) < quorum {
-		return nil, poll.TooFew(answers, len(acks), quorum)
-	}
-	return acks, nil
-}
-
-func (rep *Replica) ackOf(ctx context.Context, m ledger.Member, link ledger.Link, e ledger.Entry, cert ledger.Certificate) (ident.Signed, error) {
-	signed, err := rep.Member(m).Certify(ctx, rep.vault, link.Cert)
-	if err != nil && ctx.Err() == nil {
-		if err := rep.hand(ctx, m, link); err != nil {
-			return ident.Signed{}, err
-		}
-		signed, err = rep.Member(m).Certify(ctx, rep.vault, link.Cert)
-	}
-	if err != nil {
-		return ident.Signed{}, err
-	}
-	a, err := ledger.VerifyAck(signed, rep.charter)
-	if err == nil && (a.Operator != m.Operator || a.Entry != e.CID() || a.Place != cert.Place()) {
-		err = fmt.Errorf("ack of %s: %w", m.Name, poll.ErrFork)
-	}
-	return signed, err
-}
-
-// hand gives a member a link of the owner's lane, and before it what the member lacks
-// below.
-func (rep *Replica) hand(ctx context.Context, m ledger.Member, link ledger.Link) error {
-	e, err := ledger.VerifyEntry(link.Entry)
-	if err != nil {
-		return err
-	}
-	err = rep.Adopt(ctx, m, link)
-	if !errors.Is(err, ledger.ErrBehind) && !errors.Is(err, ledger.ErrCharter) {
-		return err
-	}
-	for _, l := range rep.History.Above(e.Lane, poll.HeadOf(err)) {
-		if l.Entry.Height >= e.Height {
-			break
-		}
-		if err := rep.HandOver(ctx, m, l); err != nil {
-			return err
-		}
-	}
-	return rep.Adopt(ctx, m, link)
-}
-
-// Adopt hands a member a certified link with its body.
-func (rep *Replica) Adopt(ctx context.Context, m ledger.Member, link ledger.Link) error {
-	body := link.Body
-	link.Body = nil
-	short, err := link.Encode()
-	if err != nil {
-		return err
-	}
-	return rep.Member(m).Adopt(ctx, rep.vault, short, body)
-}
-
-// tell hands the link of a charter in force to members of it and of the one before, as
-// far as they can be reached: each goes over when it has it. Those who are away learn
-// it from the others.
-func (rep *Replica) tell(ctx context.Context, members []ledger.Member, link ledger.Link) {
-	wait := poll.Wait{Enough: len(members), Limit: poll.AskLimit}
-	for _, a := range poll.Gather(ctx, members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
-		return struct{}{}, rep.hand(ctx, m, link)
-	}) {
-		if a.Err != nil {
-			rep.Options.Log.Debug("a member has not switched to the new rules yet", "member", a.Member.Name, "error", a.Err)
-		}
-	}
 }
 
 // isAhead reports whether this machine may be the only one that has the charter in force: too
@@ -202,16 +94,5 @@ func (rep *Replica) isAhead(answers []poll.Answer[ledger.Heads], st poll.Standin
 func (rep *Replica) tellAgain(ctx context.Context) {
 	links := rep.chain.Successions()
 	before, _ := rep.chain.At(rep.charter.Prev)
-	rep.tell(ctx, union(before.Members, rep.charter.Members), links[len(links)-1])
-}
-
-// union returns the members of two charters, no node twice.
-func union(a, b []ledger.Member) []ledger.Member {
-	out := slices.Clone(a)
-	for _, m := range b {
-		if !slices.ContainsFunc(a, func(o ledger.Member) bool { return o.Node == m.Node }) {
-			out = append(out, m)
-		}
-	}
-	return out
+	rep.Driver().Tell(ctx, driver.Union(before.Members, rep.charter.Members), links[len(links)-1])
 }

@@ -74,7 +74,7 @@ func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Head
 	var ahead []time.Duration // the members' clocks
 	at := rep.clock.look()
 	answers := poll.Gather(ctx, rep.charter.Members, rep.Council().Patience(), func(ctx context.Context, m ledger.Member) (ledger.Heads, error) {
-		h, err := rep.headsOf(ctx, m, nonce)
+		h, err := rep.Driver().HeadsOf(ctx, m, nonce)
 		if err == nil {
 			mu.Lock()
 			ahead = append(ahead, rep.clock.ahead(at, h.Clock))
@@ -87,14 +87,6 @@ func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Head
 	})
 	rep.clock.hear(at, ahead, rep.Council().Liars())
 	return answers, nil
-}
-
-func (rep *Replica) headsOf(ctx context.Context, m ledger.Member, nonce [16]byte) (ledger.Heads, error) {
-	signed, err := rep.Member(m).Heads(ctx, rep.vault, nonce)
-	if err != nil {
-		return ledger.Heads{}, err
-	}
-	return ledger.VerifyHeads(signed, rep.charter, m, nonce)
 }
 
 // StandingOf says how much the answers of members are worth.
@@ -191,14 +183,14 @@ func (rep *Replica) Spread(ctx context.Context, answers []poll.Answer[ledger.Hea
 		for _, a := range answers {
 			switch {
 			case a.Err != nil:
-			case rep.agrees(a.Value.Lane(lane)) && laneHeight(a.Value, lane) >= height:
+			case rep.Driver().Agrees(a.Value.Lane(lane)) && laneHeight(a.Value, lane) >= height:
 				lacking--
 			case spent[a.Member.Node] < poll.WriteLimit:
 				behind = append(behind, a)
 			}
 		}
 		slices.SortStableFunc(behind, func(a, b poll.Answer[ledger.Heads]) int {
-			return cmp.Compare(rep.below(b.Value.Lane(lane)), rep.below(a.Value.Lane(lane)))
+			return cmp.Compare(rep.Driver().Below(b.Value.Lane(lane)), rep.Driver().Below(a.Value.Lane(lane)))
 		})
 		for _, a := range behind {
 			if lacking <= 0 {
@@ -206,7 +198,7 @@ func (rep *Replica) Spread(ctx context.Context, answers []poll.Answer[ledger.Hea
 			}
 			begun := time.Now()
 			limited, cancel := context.WithTimeout(ctx, poll.WriteLimit-spent[a.Member.Node])
-			err := rep.CatchUp(limited, a.Member, lane, rep.below(a.Value.Lane(lane)))
+			err := rep.Driver().CatchUp(limited, a.Member, lane, rep.Driver().Below(a.Value.Lane(lane)))
 			cancel()
 			spent[a.Member.Node] += time.Since(begun)
 			if err != nil {
@@ -219,40 +211,6 @@ func (rep *Replica) Spread(ctx context.Context, answers []poll.Answer[ledger.Hea
 }
 
 func laneHeight(h ledger.Heads, lane ident.PublicKey) int64 { return h.Lane(lane).Height }
-
-// below returns the height up to which a member needs nothing of a lane.
-func (rep *Replica) below(l ledger.LaneHead) int64 {
-	if rep.agrees(l) {
-		return l.Height
-	}
-	return l.Height - 1
-}
-
-// CatchUp sends a member the links of a lane above a height, with their bodies.
-func (rep *Replica) CatchUp(ctx context.Context, m ledger.Member, lane ident.PublicKey, above int64) error {
-	for _, l := range rep.History.Above(lane, above) {
-		if err := rep.HandOver(ctx, m, l); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// HandOver sends a member one link with its body.
-func (rep *Replica) HandOver(ctx context.Context, m ledger.Member, l history.Link) error {
-	if link, ok := rep.succession(l.CID); ok {
-		return rep.Adopt(ctx, m, link)
-	}
-	body, err := rep.Body(ctx, l)
-	if err != nil {
-		return err
-	}
-	link, err := rep.encodedLink(ctx, l)
-	if err != nil {
-		return err
-	}
-	return rep.Member(m).Adopt(ctx, rep.vault, link, body)
-}
 
 // EncodedEntry returns the bytes that an entry's CID names. The signature beside them may be unchecked.
 func (rep *Replica) EncodedEntry(ctx context.Context, l history.Link) (ident.Signed, error) {

@@ -75,14 +75,13 @@ func (rep *Replica) confirmShards(ctx context.Context, eff ledger.Effect) (confi
 	return confirmed, denied
 }
 
-// abandon gives the entry up without proposing it. It returns nil if reports bind the lane to an entry
-// that was certified: its voters have kept the holders from letting go.
-func (o *offering) abandon(ctx context.Context, why error) error {
-	// An earlier run may have proposed it at a later attempt, where another entry would be evidence.
-	for _, a := range o.rep.heard {
-		if floor := a.Value.Lane(o.entry.Lane).Floor; a.Err == nil && floor < ledger.FreeAttempts {
-			o.floor = max(o.floor, floor)
+// freeFloor returns the highest floor of a lane, below the attempts that wait for clocks, that members named at the last
+// Sync. An earlier run may have proposed an entry up to there, where another entry would be evidence.
+func (rep *Replica) freeFloor(lane ident.PublicKey) (highest int64) {
+	for _, a := range rep.heard {
+		if floor := a.Value.Lane(lane).Floor; a.Err == nil && floor < ledger.FreeAttempts {
+			highest = max(highest, floor)
 		}
 	}
-	return o.reopen(ctx, why, true)
+	return highest
 }

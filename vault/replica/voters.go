@@ -142,7 +142,7 @@ func (rep *Replica) AskQuorum(ctx context.Context) error {
 	}
 	quorum := rep.charter.Quorum()
 	answers := poll.Gather(ctx, rep.charter.Members, poll.Wait{Enough: quorum, Limit: poll.WriteLimit}, func(ctx context.Context, m ledger.Member) (ledger.Heads, error) {
-		return rep.headsOf(ctx, m, nonce)
+		return rep.Driver().HeadsOf(ctx, m, nonce)
 	})
 	if have := poll.Succeeded(answers); have < quorum {
 		return poll.TooFew(answers, have, quorum)

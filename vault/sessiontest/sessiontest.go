@@ -121,7 +121,7 @@ func OfferKeysToOne(t *testing.T, s *vault.Session, e seal.Entropy, device ident
 	at := PlaceOf(s, entry, 0)
 	proposal, err := ledger.SignProposal(e.OwnerKey(), ledger.Proposal{Place: at, Entry: entry.CID()})
 	must(t, err)
-	_, err = s.Replica.AskVote(t.Context(), s.Replica.Charter().Members[0], at, proposal, ledger.Link{V: 1, Entry: signed, Body: body})
+	_, err = s.Replica.Driver().AskVote(t.Context(), s.Replica.Charter().Members[0], at, proposal, ledger.Link{V: 1, Entry: signed, Body: body})
 	must(t, err)
 	return sealed
 }
@@ -138,7 +138,7 @@ func Certificate(t *testing.T, s *vault.Session, key ident.PrivateKey, p ledger.
 	must(t, err)
 	var votes []ident.Signed
 	for _, m := range s.Replica.Charter().Members {
-		vote, err := s.Replica.AskVote(t.Context(), m, p.Place, proposal, l)
+		vote, err := s.Replica.Driver().AskVote(t.Context(), m, p.Place, proposal, l)
 		must(t, err)
 		votes = append(votes, vote)
 	}

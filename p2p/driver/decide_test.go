@@ -1,6 +1,6 @@
 //go:build slow
 
-package replica
+package driver
 
 import (
 	"errors"
@@ -18,18 +18,18 @@ func TestDecisionNeedsAQuorumAndNoMore(t *testing.T) {
 	v := ledgertest.NewVault("decide", 4)
 	step := v.OwnerLane().Enrol(v.Grant(ledgertest.Key("device"), ledger.Full))
 	no := errors.New("no")
-	begin := func() (d *decision, stopped *bool) {
+	begin := func() (d *Decision, stopped *bool) {
 		stopped = new(bool)
-		s := &Replica{charter: v.Charter}
-		return &decision{rep: s, combine: (&offering{rep: s}).combine, entry: step.Entry, stop: func() { *stopped = true }, ready: make(chan struct{})}, stopped
+		s := Driver{Ledger: bare{charter: v.Charter}}
+		return &Decision{drv: s, combine: (&Offering{drv: s}).combine, entry: step.Entry, stop: func() { *stopped = true }, ready: make(chan struct{})}, stopped
 	}
-	vote := func(d *decision, i int) {
+	vote := func(d *Decision, i int) {
 		d.take(poll.Answer[ident.Signed]{Member: v.Charter.Members[i], Value: v.Members[i].VoteFor(step, ledgertest.Start()), Err: nil})
 	}
-	refuse := func(d *decision, i int) {
+	refuse := func(d *Decision, i int) {
 		d.take(poll.Answer[ident.Signed]{Member: v.Charter.Members[i], Value: ident.Signed{}, Err: no})
 	}
-	decided := func(d *decision) bool {
+	decided := func(d *Decision) bool {
 		select {
 		case <-d.ready:
 			return true
