@@ -8,28 +8,34 @@ import "holdfast/internal/ident"
 type Attempt struct {
 	V int64 `cbor:"v"`
 	Place
+	Signer ident.PublicKey `cbor:"signer,omitzero"` // the vote key of a member that drives a succession
 }
 
 // SignAttempt signs a with its lane's key, which is filled in.
 func SignAttempt(lane ident.PrivateKey, a Attempt) (ident.Signed, error) {
-	a.V, a.Lane = version, lane.Public()
-	if err := a.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(lane, LabelAttempt, a.Vault, MaxSmall, a)
+	return LaneWriter(lane).SignAttempt(a)
 }
 
 // VerifyAttempt checks form and signature, the latter by the lane's key inside. That
 // the charter is in force is for the member to judge.
-func VerifyAttempt(s ident.Signed) (Attempt, error) {
+func VerifyAttempt(s ident.Signed) (Attempt, error) { return Charter{}.VerifyAttempt(s) }
+
+// VerifyAttempt is the function of that name, and also accepts the member of c whose turn the attempt begins.
+func (c Charter) VerifyAttempt(s ident.Signed) (Attempt, error) {
+	a, err := ParseAttempt(s)
+	if err != nil {
+		return Attempt{}, err
+	}
+	return verified(a, c.checkWriter(s, LabelAttempt, a.Place, a.Signer))
+}
+
+// ParseAttempt checks form only.
+func ParseAttempt(s ident.Signed) (Attempt, error) {
 	var a Attempt
 	if err := parse(LabelAttempt, s.Object, MaxSmall, &a); err != nil {
 		return Attempt{}, err
 	}
-	if err := a.validate(); err != nil {
-		return Attempt{}, err
-	}
-	return verified(a, check(s, a.Lane, LabelAttempt, a.Vault))
+	return verified(a, a.validate())
 }
 
 func (a Attempt) validate() error {

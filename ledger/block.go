@@ -57,7 +57,7 @@ func raisesThreshold(prev, next Charter) []string {
 func (c Chain) hurries(now time.Time) []string {
 	n := 0
 	for _, s := range c.steps[1:] {
-		if !s.waited && now.Sub(s.since) < HurriedSpan {
+		if !s.waited && !s.charter.ByMembers() && now.Sub(s.since) < HurriedSpan {
 			n++
 		}
 	}

@@ -19,8 +19,8 @@ type step struct {
 	charter   Charter
 	operators int         // that it admits
 	starts    []LaneStart // sorted by lane
-	base      int         // the step whose operators Waiting counts from
-	marked    int         // the step whose members CheckSuccession counts from
+	base      *base       // whose operators Waiting counts from
+	marked    *base       // whose members CheckSuccession counts from
 	era       Era         // see beginsEra
 	waited    bool        // a request for it had passed
 	mayFork   bool        // see MayFork
@@ -35,7 +35,7 @@ func NewChain(first ident.Signed) (Chain, error) {
 	if err != nil {
 		return Chain{}, err
 	}
-	return Chain{[]step{{signed: first, charter: ch, operators: ch.Operators()}}}, nil
+	return Chain{[]step{{signed: first, charter: ch, operators: ch.Operators(), base: newBase(ch), marked: newBase(ch)}}}, nil
 }
 
 // ParseChain makes a chain of the first charter and the links of its successors, in
@@ -77,25 +77,39 @@ func (c Chain) Append(l Link) (Chain, error) {
 	}
 	next := step{
 		signed: s.Signed, charter: s.Charter, operators: s.Charter.Operators(), starts: s.Starts,
-		base: now.base, marked: now.marked, era: now.era, since: cert.Time(), link: l,
+		era: now.era, since: cert.Time(), link: l,
 	}
 	next.waited = s.Waited || s.Passed || s.Rescued.Request.Defined()
-	next.mayFork = e.Kind != KindRescue && quorumsMayPart(c.Base(), now.charter)
+	forgeable := now.charter.Follows() || quorumsMayPart(c.Base(), now.charter)
+	next.mayFork = e.Kind != KindRescue && forgeable
 	next.earliest = now.earliest
 	if e.Kind != KindRescue && absent(now.charter, c.Base()) == 0 {
 		next.earliest = next.since
 	}
+	next.base, next.marked = now.base.after(now.charter, s.Charter), now.marked.after(now.charter, s.Charter)
 	if s.Waited {
-		next.base, next.marked = len(c.steps), len(c.steps)
+		next.marked = newBase(s.Charter)
 	}
-	if s.Passed && len(now.charter.Guardians) > 0 || !next.waited && len(admitsStrangers(c.Base(), now.charter, s.Charter, c.Base().Away())) > 0 {
-		next.base = len(c.steps)
+	if c.movesBase(s, next.waited) {
+		next.base = newBase(s.Charter)
 	}
-	steps := append(slices.Clip(c.steps), next)
-	if beginsEra(steps[next.base].charter, now.charter, s.Charter) {
-		steps[len(c.steps)].era++
+	if beginsEra(next.base.charter, now.charter, s.Charter) {
+		next.era++
 	}
-	return Chain{steps}, nil
+	return Chain{append(slices.Clip(c.steps), next)}, nil
+}
+
+// movesBase reports whether a successor becomes the newer base.
+func (c Chain) movesBase(s Succession, waited bool) bool {
+	prev := c.Current()
+	approved := s.Passed && len(prev.Guardians) > 0
+	if s.Waited || approved {
+		return true
+	}
+	if waited || s.Charter.ByMembers() {
+		return false
+	}
+	return len(admitsStrangers(c.Base(), prev, s.Charter, c.Base().Away())) > 0
 }
 
 // CheckSuccession checks what every reader of certified history holds: that a verified
@@ -104,6 +118,9 @@ func (c Chain) Append(l Link) (Chain, error) {
 func (c Chain) CheckSuccession(s Succession) error {
 	if err := c.checkRoom(); err != nil {
 		return err
+	}
+	if s.Charter.ByMembers() {
+		return c.checkMandate(s.Charter)
 	}
 	waits, err := CheckLowering(c.marked(), c.Current(), s.Charter)
 	// SPEC: waited is true if and only if the successor waits under Lowering.
@@ -133,7 +150,8 @@ func (c Chain) Before(number int) (Chain, ident.CID) {
 }
 
 // MayFork reports whether the owner's key and f liars can have put another charter in force in the place of
-// the one with a number. A rescue is exempt: it may have a rival without any stolen key.
+// the one with a number, or a former quorum of a vault that follows. A rescue is exempt: it may have a rival
+// without any stolen key.
 //
 // SPEC: is no rescue and follows a charter with at least 2q-n-f members that the newer base of that time lacks
 func (c Chain) MayFork(number int) bool { return c.steps[number-1].mayFork }
@@ -152,17 +170,6 @@ func (c Chain) First() Charter { return c.steps[0].charter }
 
 // Current returns the newest charter of the chain.
 func (c Chain) Current() Charter { return c.last().charter }
-
-// Base returns the charter from which Waiting counts operators that were replaced or
-// added.
-//
-// SPEC: The newer base is the first charter, or the last that waited for guardians,
-// appointed the first guardians, or matched the first row without waiting.
-func (c Chain) Base() Charter { return c.steps[c.last().base].charter }
-
-// marked returns the charter from which CheckSuccession counts replaced members: the
-// first, or the last whose succession says waited.
-func (c Chain) marked() Charter { return c.steps[c.last().marked].charter }
 
 // Starts returns after which entries the newest charter starts, sorted by lane: what
 // a member must hold before it signs anything under it. The first charter has none.

@@ -11,14 +11,15 @@ import (
 	"holdfast/internal/wire"
 )
 
-// The versions of a charter. Version 2 has the rules that programs which know only
-// version 1 must not ignore, so these programs cannot read it.
+// The versions of a charter. Each has rules that older programs must not ignore, so these
+// programs cannot read it. Only a vault that follows its operators needs version 3.
 const (
 	CharterV1 = 1
 	CharterV2 = 2
+	CharterV3 = 3
 
 	// NewestCharter is the latest version that this program reads.
-	NewestCharter = CharterV2
+	NewestCharter = CharterV3
 )
 
 // Charter is a vault's constitution.
@@ -52,7 +53,16 @@ type Charter struct {
 	// LongPast says which states the devices hold unasked. Members do not read it.
 	LongPast Raw `cbor:"past,omitzero" since:"2"`
 
-	cid    ident.CID
+	Follow     Follow            `cbor:"follow,omitzero" since:"3"`
+	Candidates []Server          `cbor:"candidates,omitempty" since:"3"` // sorted by operator
+	Declined   []ident.PublicKey `cbor:"declined,omitempty" since:"3"`   // operators, sorted
+	Mandate    Mandate           `cbor:"mandate,omitzero" since:"3"`
+
+	cid       ident.CID
+	object    []byte   // as signed, of a charter that follows: see encodeNext
+	endorsers []Member // of its mandate
+	tolerates int      // f+1 of a base that the members have edited; 0 for its members' own f
+
 	quorum int      // that counts instead of the members' own; 0 for none: see Electorate
 	lost   Seats    // see Reaffirming
 	whole  []Member // all members, where Members are those that count
@@ -65,6 +75,9 @@ type Member struct {
 	Node     ident.PublicKey `cbor:"node"`
 	Vote     ident.PublicKey `cbor:"vote"`
 	Zone     string          `cbor:"zone"`
+
+	// Certified is the vote key of the node's certificate: see Server.
+	Certified ident.PublicKey `cbor:"cert,omitzero" since:"3"`
 }
 
 // Code is erasure.Code as it stands in a charter; the two convert into each other.
@@ -90,9 +103,9 @@ type Expiry struct {
 }
 
 // SignCharter signs c as its owner, whose key is filled in. What a reader would
-// refuse is an error here. A zero V signs as version 1.
+// refuse is an error here. A zero V signs as version 1, and a mandate is left out.
 func SignCharter(owner ident.PrivateKey, c Charter) (ident.Signed, error) {
-	c.V, c.Owner = cmp.Or(c.V, CharterV1), owner.Public()
+	c.V, c.Owner, c.Mandate = cmp.Or(c.V, CharterV1), owner.Public(), Mandate{}
 	if err := c.Validate(); err != nil {
 		return ident.Signed{}, err
 	}
@@ -121,7 +134,8 @@ func VerifyFirstCharter(s ident.Signed) (Charter, error) {
 }
 
 // VerifyNextCharter checks form and signature of a charter that names prev as the
-// one before. That it is in force takes votes, and is not decided here.
+// one before: the owner's signature, or a mandate of prev's members. That it is in
+// force takes votes, and is not decided here.
 func VerifyNextCharter(s ident.Signed, prev Charter) (Charter, error) {
 	c, err := parseCharter(s)
 	switch {
@@ -137,6 +151,12 @@ func VerifyNextCharter(s ident.Signed, prev Charter) (Charter, error) {
 	// SPEC: identity never decreases, and the same number implies the same recipient.
 	case c.Identity < prev.Identity || c.Identity == prev.Identity && c.Recipient != prev.Recipient:
 		return Charter{}, invalid(LabelCharter, "identity %d after %d, or another recipient under one number", c.Identity, prev.Identity)
+	case c.ByMembers():
+		c.endorsers, err = verifyMandate(s, prev, c)
+		return verified(c, err)
+	}
+	if err := checkNoNewCandidates(prev, c); err != nil {
+		return Charter{}, err
 	}
 	return verified(c, check(s, c.Owner, LabelCharter, c.Vault))
 }
@@ -144,8 +164,8 @@ func VerifyNextCharter(s ident.Signed, prev Charter) (Charter, error) {
 func parseCharter(s ident.Signed) (Charter, error) {
 	var c Charter
 	err := parse(LabelCharter, s.Object, MaxCharter, &c)
-	if errors.Is(err, ErrVersion) {
-		if err = wire.DecodeVersion(s.Object, CharterV2, &c); err != nil {
+	for v := uint64(CharterV2); v <= NewestCharter && errors.Is(err, ErrVersion); v++ {
+		if err = wire.DecodeVersion(s.Object, v, &c); err != nil {
 			err = fmt.Errorf("parse %s: %w", LabelCharter, err)
 		}
 	}
@@ -156,13 +176,16 @@ func parseCharter(s ident.Signed) (Charter, error) {
 		return Charter{}, err
 	}
 	c.cid = s.CID()
+	if c.Follows() {
+		c.object = s.Object
+	}
 	return c, nil
 }
 
 // CID returns the name of a charter that a verifying function has returned.
 func (c Charter) CID() ident.CID { return c.cid }
 
-// Upgraded reports whether c is of version 2, which allows holds and guarded membership.
+// Upgraded reports whether c is of version 2 or later, which allows holds and guarded membership.
 func (c Charter) Upgraded() bool { return c.V >= CharterV2 }
 
 // ID returns the vault's ID.
@@ -182,7 +205,12 @@ func (c Charter) Quorum() int {
 }
 
 // Faults returns how many of c's members may lie.
-func (c Charter) Faults() int { return Faults(len(c.Members)) }
+func (c Charter) Faults() int {
+	if c.tolerates > 0 {
+		return c.tolerates - 1
+	}
+	return Faults(len(c.Members))
+}
 
 // Coded returns the code for new data.
 func (c Charter) Coded() erasure.Code { return erasure.Code(c.Code) }
@@ -233,6 +261,16 @@ func (c Charter) Operators() int {
 		}
 	}
 	return n
+}
+
+// Holders returns the operators whose nodes may hold shards, sorted.
+func (c Charter) Holders() []ident.PublicKey {
+	all := slices.Clone(c.Admitted)
+	for _, m := range c.Members {
+		all = append(all, m.Operator)
+	}
+	slices.SortFunc(all, ident.PublicKey.Compare)
+	return slices.Compact(all)
 }
 
 // voter returns the member that signed as operator, if the signature is his.

@@ -9,7 +9,7 @@ import (
 
 // Validate checks every rule that a charter can be judged by alone.
 func (c Charter) Validate() error {
-	for _, rule := range []func() error{c.checkChain, c.checkMembers, c.checkAdmitted, c.checkGuardians, c.checkTimes} {
+	for _, rule := range []func() error{c.checkChain, c.checkMembers, c.checkServers, c.checkAdmitted, c.checkFollow, c.checkGuardians, c.checkTimes} {
 		if err := rule(); err != nil {
 			return err
 		}
@@ -21,7 +21,7 @@ func (c Charter) Validate() error {
 func (c Charter) checkChain() error {
 	first := c.Number == 1
 	switch {
-	case c.V != CharterV1 && c.V != CharterV2:
+	case c.V < CharterV1 || c.V > NewestCharter:
 		return invalid(LabelCharter, "version %d", c.V)
 	case !c.Upgraded() && (c.StrictHolds != 0 || c.GuardedMembers):
 		return invalid(LabelCharter, "strict holds and guarded membership need version %d", CharterV2)

@@ -57,6 +57,7 @@ type ReceiptView interface {
 func CheckProposal(v View, p Proposal, e Entry, body []byte, now time.Time) (Effect, error) {
 	for _, rule := range []func() error{
 		func() error { return checkPlace(v.Charter(), p, e) },
+		func() error { return checkProposer(p, e) },
 		func() error { return checkFrost(v, p, e) },
 		func() error { return checkRights(v, e, now) },
 		func() error { return checkChain(v, e) },
@@ -95,7 +96,7 @@ func checkEffect(v View, p Proposal, e Entry, eff Effect, b SnapshotBody, now ti
 		if eff.Revoked == e.Lane {
 			return invalid(labelBody, "the owner cannot be revoked")
 		}
-	case KindCharter:
+	case KindCharter, KindMandate:
 		return checkSuccession(v, p, eff.Succession, now)
 	case KindRescue:
 		return checkRescue(v, p, eff.Succession, now)

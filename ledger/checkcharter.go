@@ -120,10 +120,13 @@ func checkPadding(kind Kind, body []byte) error {
 
 // checkWaiting holds that what has to wait says so, and that what says so has waited.
 func checkWaiting(s SuccessionView, succession Succession, now time.Time) error {
+	if succession.Charter.ByMembers() {
+		return checkFresh(s, succession.Charter, now)
+	}
 	said := succession.Waited || succession.Passed
 	chain := s.Chain()
 	w := chain.Waiting(succession.Charter, now)
-	if err := errors.Join(w.Check(), CheckSettings(chain.Current(), succession.Charter), CheckVoteKeys(chain.Current(), succession.Charter, now)); err != nil {
+	if err := errors.Join(w.Check(), checkOwners(s, succession.Charter, now)); err != nil {
 		return err
 	}
 	// SPEC: passed is true if it waits only under Further waiting.
@@ -148,15 +151,24 @@ func checkWaiting(s SuccessionView, succession Succession, now time.Time) error 
 	return s.Passed(succession.Charter, false)
 }
 
-// CheckFreeze decides whether a member freezes the charter in force for a successor:
-// it follows that charter, and what has to wait has passed here.
+// checkOwners holds the rules for an owner's successor that no waiting lifts.
+func checkOwners(s SuccessionView, next Charter, now time.Time) error {
+	prev := s.Chain().Current()
+	return errors.Join(CheckSettings(prev, next), CheckVoteKeys(prev, next, now), CheckGuardiansRead(prev, next, confirmedIn(s)))
+}
+
+// CheckFreeze decides whether a member freezes the charter in force for a successor: it
+// follows that charter, and has a mandate, or what has to wait has passed here.
 func CheckFreeze(s SuccessionView, next Charter, now time.Time) error {
 	chain := s.Chain()
 	if next.Prev != chain.Current().CID() {
 		return fmt.Errorf("%w: %s", ErrCharter, next.Prev)
 	}
+	if next.ByMembers() {
+		return errors.Join(chain.checkRoom(), chain.checkMandate(next), checkFresh(s, next, now))
+	}
 	w := chain.Waiting(next, now)
-	err := errors.Join(chain.checkRoom(), w.Check(), CheckSettings(chain.Current(), next), CheckVoteKeys(chain.Current(), next, now))
+	err := errors.Join(chain.checkRoom(), w.Check(), checkOwners(s, next, now))
 	if err == nil && w.Waits() {
 		err = w.checkMet(s, next, true)
 	}

@@ -3,7 +3,7 @@
 // arithmetic, and the rules by which a member judges a proposal. It does not know
 // a network, a disk or a clock: times and what a member remembers are handed in,
 // and it has no key that opens anything. It stands on internal/ident,
-// internal/wire and erasure; the bytes are those of docs/spec/format.md, section 6.
+// internal/typed, internal/wire and erasure; the bytes are those of docs/spec/format.md, section 6.
 //
 // # Why one package
 //
@@ -16,6 +16,8 @@
 //   - Encoding and signatures: label, field, limits, errors.
 //   - Charters and their succession: charter, charterrules, checkcharter, chain,
 //     succession, freeze, loss, rescue, checkrescue.
+//   - The members' own successors: follow, server, step, steplimits, draft, endorsement,
+//     mandate, turn, writer, base.
 //   - Identities and rights: nodecert, memberkey, votekeys, grant, vaultgrant, join.
 //   - Commits: entry, body, refset, proposal, attempt, vote, certificate, ack, link; check
 //     and checkcommit decide whether a member may vote.

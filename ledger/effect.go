@@ -85,7 +85,7 @@ func readEffect(ch Charter, e Entry, body []byte) (Effect, SnapshotBody, error) 
 			return fail(err)
 		}
 		return Effect{Revoked: b.Device}, SnapshotBody{}, nil
-	case KindCharter:
+	case KindCharter, KindMandate:
 		s, err := readSuccession(ch, e, body)
 		if err != nil {
 			return fail(err)

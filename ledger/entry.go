@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"errors"
 
 	"holdfast/internal/ident"
@@ -19,11 +20,12 @@ const (
 	KindCharter  Kind = "charter"
 	KindRescue   Kind = "rescue" // a charter that is decided without the members that have lost their votes
 	KindHold     Kind = "hold"
+	KindMandate  Kind = "mandate" // a charter that the members have made, signed by one of them
 )
 
 func (k Kind) valid() bool {
 	switch k {
-	case KindSnapshot, KindEnrol, KindRevoke, KindCharter, KindRescue, KindHold:
+	case KindSnapshot, KindEnrol, KindRevoke, KindCharter, KindRescue, KindHold, KindMandate:
 		return true
 	}
 	return false
@@ -33,7 +35,7 @@ func (k Kind) valid() bool {
 func (k Kind) OfDevice() bool { return k == KindSnapshot || k == KindHold }
 
 // Succeeds reports whether entries of a kind bring a successor of the charter.
-func (k Kind) Succeeds() bool { return k == KindCharter || k == KindRescue }
+func (k Kind) Succeeds() bool { return k == KindCharter || k == KindRescue || k == KindMandate }
 
 // version is that of an entry of a kind: what readers of version 1 must not ignore is
 // another one.
@@ -43,6 +45,8 @@ func (k Kind) version() int64 {
 		return 2
 	case KindHold:
 		return 3
+	case KindMandate:
+		return 4
 	}
 	return version
 }
@@ -62,6 +66,8 @@ type Entry struct {
 
 	// Lost are, for a rescue, the operators whose members have lost their votes, sorted.
 	Lost []ident.PublicKey `cbor:"lost,omitempty"`
+	// Signer is, for a mandate, the vote key of the member that has signed in the owner's place.
+	Signer ident.PublicKey `cbor:"signer,omitzero" since:"4"`
 	// Hold is what an entry of that kind says. Its encoded form is holdEntry.
 	Hold Hold `cbor:"-"`
 
@@ -70,24 +76,18 @@ type Entry struct {
 
 // SignEntry signs e with its lane's key, which is filled in.
 func SignEntry(lane ident.PrivateKey, e Entry) (ident.Signed, error) {
-	e.V, e.Lane = e.Kind.version(), lane.Public()
-	if err := e.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	if e.Kind == KindHold {
-		return sign(lane, LabelEntry, e.Vault, MaxEntry, holdEntry{e, e.Hold})
-	}
-	return sign(lane, LabelEntry, e.Vault, MaxEntry, e)
+	return LaneWriter(lane).SignEntry(e)
 }
 
 // VerifyEntry checks form and signature, the latter by the lane's key inside.
-// Whether that key may add to the vault is not decided here.
+// Whether that key may add to the vault is not decided here. An entry of kind mandate is
+// checked by its Signer, who can be anybody: only a certificate or ReadEffect vouches for it.
 func VerifyEntry(s ident.Signed) (Entry, error) {
 	e, err := ParseEntry(s)
 	if err != nil {
 		return Entry{}, err
 	}
-	return verified(e, check(s, e.Lane, LabelEntry, e.Vault))
+	return verified(e, check(s, cmp.Or(e.Signer, e.Lane), LabelEntry, e.Vault))
 }
 
 // ReadEntry reads an entry that has been verified before. It verifies no signature, and
@@ -107,6 +107,8 @@ func (e *Entry) parse(s ident.Signed) error {
 		var h holdEntry
 		switch {
 		case wire.DecodeVersion(s.Object, uint64(KindRescue.version()), e) == nil && e.Kind == KindRescue:
+			err = nil
+		case wire.DecodeVersion(s.Object, uint64(KindMandate.version()), e) == nil && e.Kind == KindMandate:
 			err = nil
 		case wire.DecodeVersion(s.Object, uint64(KindHold.version()), &h) == nil && h.Kind == KindHold:
 			*e, err = h.Entry, nil
@@ -153,6 +155,8 @@ func (e Entry) validate() error {
 		return invalid(what, "version %d of kind %s", e.V, e.Kind)
 	case (e.Kind == KindRescue) != (len(e.Lost) > 0) || !ascending(e.Lost, func(k ident.PublicKey) ident.PublicKey { return k }):
 		return invalid(what, "%d members without votes in an entry of kind %s", len(e.Lost), e.Kind)
+	case (e.Kind == KindMandate) == e.Signer.IsZero():
+		return invalid(what, "only an entry of kind %s has a signer, and needs one", KindMandate)
 	case e.Kind != KindSnapshot && e.Source != [16]byte{}:
 		return invalid(what, "a source in an entry of kind %s", e.Kind)
 	case !validTime(e.Clock):

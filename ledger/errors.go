@@ -82,6 +82,10 @@ var (
 	ErrSetting = errkind.New(errkind.Invalid, "longer than a vault may have it")
 	// ErrLowers says that a charter lowers protection and has not waited for it.
 	ErrLowers = errkind.New(errkind.Forbidden, "this lowers protection and has not passed")
+	// ErrAbsence says that a charter may not replace absent members after that time.
+	ErrAbsence = errkind.New(errkind.Invalid, "absent members can be replaced after 14 to 366 days")
+	// ErrStep says that the members may not make a change.
+	ErrStep = errors.New("the members may not make this change")
 	// ErrQuorumLives says that a rescue is refused because enough members may still have
 	// their votes for an ordinary successor.
 	ErrQuorumLives = errors.New("a quorum of the members may still have its votes")

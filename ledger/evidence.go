@@ -12,7 +12,7 @@ import (
 const labelEvidence ident.Label = "evidence"
 
 // Evidence is what somebody has signed twice and may sign once: two proposals of a
-// lane's key, or two certificates, for one place and different entries. It is verified
+// lane's key or a driver, or two certificates, for one place and different entries. It is verified
 // with the charter alone.
 type Evidence struct {
 	V         int64          `cbor:"v"`
@@ -24,7 +24,7 @@ type Evidence struct {
 type Accused struct {
 	Place     Place             // where
 	Entries   [2]ident.CID      // sorted
-	Operators []ident.PublicKey // members that voted for both, sorted; none if the lane's key is accused
+	Operators []ident.PublicKey // members that voted for both or proposed both, sorted; none if the lane's key is accused
 }
 
 // Equivocated returns the evidence of two proposals, the same in either order.
@@ -83,18 +83,26 @@ func (e Evidence) Verify(ch Charter) (Accused, error) {
 	if len(e.Certs) == 2 {
 		return e.forked(ch)
 	}
-	a, err := VerifyProposal(e.Proposals[0])
+	a, err := ch.VerifyProposal(e.Proposals[0])
 	if err != nil {
 		return Accused{}, err
 	}
-	b, err := VerifyProposal(e.Proposals[1])
+	b, err := ch.VerifyProposal(e.Proposals[1])
 	if err != nil {
 		return Accused{}, err
 	}
 	if err := a.under(ch, labelEvidence); err != nil {
 		return Accused{}, err
 	}
-	return accused(a.Place, b.Place, a.Entry, b.Entry)
+	// SPEC: Two proposals are evidence only if they have one signer.
+	if a.Signer != b.Signer {
+		return Accused{}, mismatch(labelEvidence, "two signers at %v", a.Place)
+	}
+	out, err := accused(a.Place, b.Place, a.Entry, b.Entry)
+	if driver, ok := ch.MemberByVote(a.Signer); ok {
+		out.Operators = []ident.PublicKey{driver.Operator}
+	}
+	return verified(out, err)
 }
 
 func (e Evidence) forked(ch Charter) (Accused, error) {

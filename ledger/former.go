@@ -32,6 +32,6 @@ func (c Chain) Former(after time.Time) (out []Member) {
 func (c Chain) HasFormerHolders() bool {
 	now := c.Current()
 	return slices.ContainsFunc(c.steps, func(s step) bool {
-		return slices.ContainsFunc(s.charter.holders(), func(o ident.PublicKey) bool { return !now.Admits(o) })
+		return slices.ContainsFunc(s.charter.Holders(), func(o ident.PublicKey) bool { return !now.Admits(o) })
 	})
 }

@@ -16,7 +16,7 @@ import (
 func TestUnknownVersions(t *testing.T) {
 	for _, s := range newWorld().structures() {
 		p := bytes.Clone(s.signed.Object)
-		if !bytes.Equal(p[1:4], []byte{0x61, 'v', 1}) {
+		if !bytes.Equal(p[1:3], []byte{0x61, 'v'}) {
 			t.Fatalf("%s: v is not the first key", s.name)
 		}
 		p[3] = 9
@@ -110,7 +110,7 @@ func TestTooLong(t *testing.T) {
 	limits := map[string]int{
 		"body-snapshot": ledger.MaxBody, "body-checkpoint": ledger.MaxBody, "link": ledger.MaxLink, "link-charter": ledger.MaxLink, "body-charter": ledger.MaxBody, "receipt": ledger.MaxReceipt,
 		"refs-full": ledger.MaxBody, "refs-delta": ledger.MaxBody, "refs-lanes": ledger.MaxBody,
-		"placement": ledger.MaxPlacement,
+		"placement": ledger.MaxPlacement, "link-mandate": ledger.MaxLink,
 	}
 	zeros := make([]byte, ledger.MaxLink+1)
 	for _, s := range newWorld().structures() {

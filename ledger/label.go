@@ -45,6 +45,7 @@ const (
 	LabelAuditReport     ident.Label = "audit-report"
 	LabelLoss            ident.Label = "loss"
 	LabelDrill           ident.Label = "drill"
+	LabelEndorse         ident.Label = "endorse"
 )
 
 // version is the only version of every structure here.

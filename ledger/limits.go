@@ -41,25 +41,26 @@ const (
 	MaxOpen     = 128 // requests of a vault that are neither settled nor certified
 	MaxVoid     = 256 // requests under earlier charters that a member remembers, unless they have a release
 
-	MaxMembers   = 255
-	MaxCharters  = 1024 // of a vault, one after another
-	MaxAdmitted  = 4096
-	MaxReported  = 4096 // holders in one audit report
-	MaxGuardians = 255
-	MaxHolders   = 255
-	MaxLanes     = 2048     // of a vault
-	MaxStates    = 4096     // segments in one question
-	MaxSpans     = 1 << 16  // runs of numbers in one reference set
-	MaxShards    = 1 << 18  // in one receipt
-	MaxNames     = 4096     // shards in one question about where they are
-	MaxSealed    = 16 << 20 // sealed snapshot in a body
-	MaxAddrs     = 16
-	MaxAddr      = 512
-	MaxName      = 64 // names and zones, in bytes
-	MaxNetwork   = 64
-	MaxRecipient = 4 << 10 // an age recipient
-	MaxEnvelope  = 16 << 10
-	MaxSecret    = 16 << 10 // the root secret, sealed for guardians
+	MaxMembers    = 255
+	MaxCharters   = 1024 // of a vault, one after another
+	MaxAdmitted   = 4096
+	MaxCandidates = 1024
+	MaxReported   = 4096 // holders in one audit report
+	MaxGuardians  = 255
+	MaxHolders    = 255
+	MaxLanes      = 2048     // of a vault
+	MaxStates     = 4096     // segments in one question
+	MaxSpans      = 1 << 16  // runs of numbers in one reference set
+	MaxShards     = 1 << 18  // in one receipt
+	MaxNames      = 4096     // shards in one question about where they are
+	MaxSealed     = 16 << 20 // sealed snapshot in a body
+	MaxAddrs      = 16
+	MaxAddr       = 512
+	MaxName       = 64 // names and zones, in bytes
+	MaxNetwork    = 64
+	MaxRecipient  = 4 << 10 // an age recipient
+	MaxEnvelope   = 16 << 10
+	MaxSecret     = 16 << 10 // the root secret, sealed for guardians
 
 	// MaxProof limits the file of a snapshot's receipt: its own entry, and what it needs
 	// of entries before it.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"holdfast/erasure"
-	"holdfast/internal/ident"
 )
 
 // The rules about who may hold shards, and about how many members may lie. Who has the
@@ -16,7 +15,7 @@ import (
 // newer base does not admit
 func admitsStrangers(base, prev, next Charter, most int) []string {
 	strangers, added := 0, false
-	for _, o := range next.holders() {
+	for _, o := range next.Holders() {
 		if !base.Admits(o) {
 			strangers++
 			added = added || !prev.Admits(o)
@@ -55,12 +54,20 @@ func (c Chain) roomForStrangers(next Charter) int {
 func (c Chain) dropsHolders(next Charter) []string {
 	base, prev := c.Base(), c.Current()
 	gone, back, removed := 0, 0, false
-	for _, o := range base.holders() {
+	for _, o := range base.Holders() {
 		if !next.Admits(o) {
 			gone++
 			removed = removed || prev.Admits(o)
 		} else if c.wasRemoved(o) {
 			back++
+		}
+	}
+	// SPEC: An operator that is newly declined counts as removed.
+	for _, o := range c.last().base.after(prev, next).declined {
+		stayed := next.Admits(o) && !c.wasRemoved(o)
+		if stayed || !base.Admits(o) {
+			gone++
+			removed = removed || !prev.Declines(o)
 		}
 	}
 	switch {
@@ -70,20 +77,6 @@ func (c Chain) dropsHolders(next Charter) []string {
 		return []string{fmt.Sprintf("%d operators are removed, counting %d admitted again (the limit is %d)", gone+back, back, base.Away())}
 	}
 	return []string{fmt.Sprintf("%d operators may no longer hold shards (the limit is %d)", gone, base.Away())}
-}
-
-// holders returns the operators whose nodes may hold shards, each once.
-func (c Charter) holders() []ident.PublicKey {
-	var out []ident.PublicKey
-	for _, m := range c.Members {
-		out = append(out, m.Operator)
-	}
-	for _, o := range c.Admitted {
-		if _, ok := c.Member(o); !ok {
-			out = append(out, o)
-		}
-	}
-	return out
 }
 
 // thins looks at all data that the vault may have, whatever charter it was coded under,

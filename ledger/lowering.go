@@ -3,7 +3,6 @@ package ledger
 import (
 	"bytes"
 	"fmt"
-	"slices"
 
 	"holdfast/internal/ident"
 )
@@ -46,10 +45,7 @@ func lowersMembers(base, next Charter) []string {
 // base; one that returns counts as both
 func (c Chain) cyclesMembers(next Charter) []string {
 	base, prev := c.Base(), c.Current()
-	stayed := Charter{Members: slices.Clone(base.Members)}
-	for _, s := range c.steps[c.last().base:] {
-		stayed.Members = slices.DeleteFunc(stayed.Members, func(m Member) bool { return !s.charter.seats(m) })
-	}
+	stayed := Charter{Members: c.last().base.members}
 	most, leaving := base.Faults(), absent(stayed, next)
 	if n := absent(base, stayed) + leaving; leaving > 0 && n > most {
 		return []string{fmt.Sprintf("%d members are removed, counting those that returned (the limit is %d)", n, most)}

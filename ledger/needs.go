@@ -65,6 +65,14 @@ type NeedsView interface {
 	Confirmed() []Confirmation
 }
 
+// confirmedIn returns the confirmations that a view knows.
+func confirmedIn(s SuccessionView) func() []Confirmation {
+	if v, ok := s.(NeedsView); ok {
+		return v.Confirmed
+	}
+	return func() []Confirmation { return nil }
+}
+
 // checkMet returns nil if a successor that waits has waited enough in a view.
 func (w Waiting) checkMet(s SuccessionView, next Charter, orRescue bool) error {
 	v, ok := s.(NeedsView)

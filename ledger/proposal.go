@@ -15,29 +15,37 @@ type Proposal struct {
 	Acks    []ident.Signed `cbor:"acks,omitempty"`    // of the entry below: none, or q at one place
 	Rescue  ident.CID      `cbor:"rescue,omitzero"`   // the request whose electorate is to reaffirm the entry
 
+	// Signer is the vote key of a member that drives a succession.
+	Signer ident.PublicKey `cbor:"signer,omitzero"`
+
 	bound, final ident.CID
 }
 
 // SignProposal signs p with its lane's key, which is filled in.
 func SignProposal(lane ident.PrivateKey, p Proposal) (ident.Signed, error) {
-	p.V, p.Lane = version, lane.Public()
-	if err := p.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(lane, LabelProposal, p.Vault, MaxProposal, p)
+	return LaneWriter(lane).SignProposal(p)
 }
 
 // VerifyProposal checks form and signature, the latter by the lane's key inside.
 // The reports are for VerifyReports, everything else for CheckProposal.
-func VerifyProposal(s ident.Signed) (Proposal, error) {
+func VerifyProposal(s ident.Signed) (Proposal, error) { return Charter{}.VerifyProposal(s) }
+
+// VerifyProposal is the function of that name, and also accepts the member of c whose turn the attempt begins.
+func (c Charter) VerifyProposal(s ident.Signed) (Proposal, error) {
+	p, err := ParseProposal(s)
+	if err != nil {
+		return Proposal{}, err
+	}
+	return verified(p, c.checkWriter(s, LabelProposal, p.Place, p.Signer))
+}
+
+// ParseProposal checks form only.
+func ParseProposal(s ident.Signed) (Proposal, error) {
 	var p Proposal
 	if err := parse(LabelProposal, s.Object, MaxProposal, &p); err != nil {
 		return Proposal{}, err
 	}
-	if err := p.validate(); err != nil {
-		return Proposal{}, err
-	}
-	return verified(p, check(s, p.Lane, LabelProposal, p.Vault))
+	return verified(p, p.validate())
 }
 
 // Bind checks a verified proposal's reports and acks, and notes to which entry the
@@ -100,6 +108,8 @@ func (p Proposal) validate() error {
 		return invalid(LabelProposal, "entry has a missing or invalid CID")
 	case len(p.Reports) > MaxMembers || len(p.Acks) > MaxMembers:
 		return invalid(LabelProposal, "%d reports, %d acks", len(p.Reports), len(p.Acks))
+	case p.Rescue.Defined() && !p.Signer.IsZero():
+		return invalid(LabelProposal, "a member proposes a rescue")
 	case (p.Attempt > 0) != (len(p.Reports) > 0):
 		return invalid(LabelProposal, "%d reports at attempt %d", len(p.Reports), p.Attempt)
 	}

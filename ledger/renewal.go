@@ -54,9 +54,10 @@ func (c Charter) onlyRenews(prev Charter) bool {
 		return false
 	}
 	c.Number, c.Vault, c.Prev, c.Created, c.Keys = prev.Number, prev.Vault, prev.Prev, prev.Created, prev.Keys
+	c.Mandate = prev.Mandate
 	c.Members = slices.Clone(c.Members)
 	for i := range c.Members {
-		c.Members[i].Vote = prev.Members[i].Vote
+		c.Members[i].Vote, c.Members[i].Certified = prev.Members[i].Vote, prev.Members[i].Certified
 	}
 	is, err := wire.Encode(c)
 	if err != nil {

@@ -112,10 +112,10 @@ func checkRenewal(prev, next Charter, losses []Loss) error {
 	}
 	same := next
 	same.Number, same.Vault, same.Prev, same.Created = prev.Number, prev.Vault, prev.Prev, prev.Created
-	same.Keys, same.Members = prev.Keys, slices.Clone(next.Members)
+	same.Keys, same.Mandate, same.Members = prev.Keys, prev.Mandate, slices.Clone(next.Members)
 	for i, m := range same.Members {
 		if was, ok := prev.Member(m.Operator); ok {
-			same.Members[i].Vote = was.Vote
+			same.Members[i].Vote, same.Members[i].Certified = was.Vote, was.Certified
 		}
 	}
 	p, err := wire.Encode(prev)

@@ -79,6 +79,9 @@ func readSuccession(prev Charter, e Entry, body []byte) (Succession, error) {
 	if err != nil {
 		return Succession{}, err
 	}
+	if err := b.checkAuthor(prev, next, e); err != nil {
+		return Succession{}, err
+	}
 	frozen, err := verifyFreezes(b.Freezes, prev)
 	if err != nil {
 		return Succession{}, err
@@ -91,6 +94,25 @@ func readSuccession(prev Charter, e Entry, body []byte) (Succession, error) {
 	s := Succession{Signed: b.Charter, Charter: next, Waited: b.Waited, Passed: b.Passed, Frozen: frozen}
 	s.Starts = Starts([]Freeze{{Lanes: frozen}, {Lanes: []LaneStart{{Lane: e.Lane, Height: e.Height, Entry: e.CID()}}}})
 	return s, nil
+}
+
+// checkAuthor holds that the members' successors, and only these, come by a member's entry.
+//
+// SPEC: Only this kind brings a successor with a mandate. Its signer is a member, and waited and passed are absent.
+func (b CharterBody) checkAuthor(prev, next Charter, e Entry) error {
+	if next.ByMembers() != (e.Kind == KindMandate) {
+		return invalid(labelBody, "an entry of kind %s brings another's rule set", e.Kind)
+	}
+	if !next.ByMembers() {
+		return nil
+	}
+	if _, ok := prev.MemberByVote(e.Signer); !ok {
+		return fmt.Errorf("signer of entry %s: %w", e.CID(), ErrNotMember)
+	}
+	if b.Waited || b.Passed {
+		return invalid(labelBody, "a mandate is marked as having waited")
+	}
+	return nil
 }
 
 // verifyFreezes returns the starts of the freezes of a quorum.

@@ -25,11 +25,11 @@ func (c Chain) Unapproved() (all []string) {
 			all = append(all, "no vote for "+m.Name)
 		}
 	}
-	if n := len(slices.DeleteFunc(now.holders(), base.Admits)); n > 0 {
+	if n := len(slices.DeleteFunc(now.Holders(), base.Admits)); n > 0 {
 		all = append(all, fmt.Sprintf("%d added to the operators that store data", n))
 	}
 	stayed := func(o ident.PublicKey) bool { return !c.wasRemoved(o) }
-	if n := len(slices.DeleteFunc(base.holders(), stayed)); n > 0 {
+	if n := len(slices.DeleteFunc(base.Holders(), stayed)); n > 0 {
 		all = append(all, fmt.Sprintf("%d removed from the operators that store data", n))
 	}
 	return all
@@ -37,15 +37,7 @@ func (c Chain) Unapproved() (all []string) {
 
 // SeatedStrangers reports whether the owner's key alone has made an operator a member since the newer base,
 // even if he is none any more. With f liars he makes f+1 witnesses, whose placements stay in the ledger.
-func (c Chain) SeatedStrangers() bool {
-	base := c.Base()
-	return slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool {
-		return slices.ContainsFunc(s.charter.Members, func(m Member) bool {
-			_, known := base.Member(m.Operator)
-			return !known
-		})
-	})
-}
+func (c Chain) SeatedStrangers() bool { return len(c.last().base.strangers) > 0 }
 
 // Liars returns how many members in force may lie if the owner's key is stolen. The word of one more is
 // needed for whatever keeps people from looking. A quorum may have a single honest member then.
@@ -65,7 +57,7 @@ func (c Chain) Liars() int {
 // Strangers returns how many more than f that is.
 func (c Chain) Strangers() int { return c.Liars() - c.Current().Faults() }
 
-// wasRemoved reports whether a charter since the newer base does not admit an operator.
+// wasRemoved reports whether the owner has removed a holder of the newer base since, even if it is admitted again.
 func (c Chain) wasRemoved(operator ident.PublicKey) bool {
-	return slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool { return !s.charter.Admits(operator) })
+	return !listed(c.last().base.holders, operator)
 }

@@ -15,10 +15,10 @@ const UpgradeNotice = "upgrade to version 2 of the rules, which older programs c
 // Upgrades reports whether next has a later version than prev.
 func Upgrades(prev, next Charter) bool { return next.V > prev.V }
 
-// SPEC: With guardians, an upgrade waits for the cooling-off, without approvals, unless the member
+// SPEC: With guardians, an upgrade to version 2 waits for the cooling-off, without approvals, unless the member
 // has each guardian's confirmation with reads of at least 2.
 func blindsGuardians(prev, next Charter) []string {
-	if !Upgrades(prev, next) || len(prev.Guardians) == 0 {
+	if !Upgrades(prev, next) || next.NamesServers() || len(prev.Guardians) == 0 {
 		return nil
 	}
 	return []string{"guardians with older programs can no longer watch the vault"}
@@ -41,6 +41,21 @@ func (c Charter) Unready(version int64, confirmations []Confirmation) []Guardian
 	return slices.DeleteFunc(slices.Clone(c.Guardians), func(g Guardian) bool {
 		return slices.ContainsFunc(confirmations, func(w Confirmation) bool { return w.By == g.Key && w.Reads >= version })
 	})
+}
+
+// CheckGuardiansRead refuses an upgrade to version 3 unless each guardian's verified confirmation shows that
+// she can read it. No waiting time replaces that: whoever cannot read cannot veto.
+//
+// SPEC: Members accept a request, freeze or vote for an upgrade to version 3 only if they have each guardian's
+// confirmation with reads of at least 3.
+func CheckGuardiansRead(prev, next Charter, confirmations func() []Confirmation) error {
+	if prev.NamesServers() || !next.NamesServers() {
+		return nil
+	}
+	if unready := prev.Unready(next.V, confirmations()); len(unready) > 0 {
+		return fmt.Errorf("%w: guardian %s has not confirmed with a program that reads rule sets of version %d", ErrForbidden, unready[0].Name, next.V)
+	}
+	return nil
 }
 
 // checkReaders refuses a successor that one of its members could not read. Words are the

@@ -56,16 +56,22 @@ func VerifyFreshKeyProof(p KeyProof, prev Charter, now time.Time) (MemberKey, er
 // key, at most 180 days old, for every vote key that is new for its node.
 func CheckVoteKeys(prev, next Charter, now time.Time) error {
 	own := make(map[ident.PublicKey]MemberKey, len(next.Keys))
+	servers := make(map[ident.PublicKey]Server, len(next.Keys))
 	for _, p := range next.Keys {
 		k, err := VerifyKeyProof(p, prev, now)
 		if err != nil {
 			return fmt.Errorf("rule set %d: %w", next.Number, err)
 		}
 		own[k.Vote] = k
+		servers[k.Vote] = readHolders([]ident.Signed{p.Cert})[0].Server()
 	}
 	for _, m := range next.renewed(prev) {
 		if k, ok := own[m.Vote]; !ok || k.Operator != m.Operator || k.Node != m.Node {
 			return fmt.Errorf("%w: rule set %d has a new vote key for %s that its node has not signed: %s", ErrForbidden, next.Number, m.Name, askAnew)
+		}
+		// SPEC: In version 3, that certificate is of the member's server.
+		if next.NamesServers() && !servers[m.Vote].Same(m.Server()) {
+			return fmt.Errorf("%w: rule set %d names another server for %s than the one that gave its vote key", ErrForbidden, next.Number, m.Name)
 		}
 	}
 	return checkReaders(prev, next, slices.Collect(maps.Values(own)))
@@ -73,11 +79,11 @@ func CheckVoteKeys(prev, next Charter, now time.Time) error {
 
 const askAnew = "ask for the change again with a newer holdfast"
 
-// renewed returns the members of c for which prev names no vote key, or another one.
+// renewed returns the members of c for which prev names no vote key, or another key or server.
 func (c Charter) renewed(prev Charter) []Member {
 	return slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool {
 		was, ok := prev.Member(m.Operator)
-		return ok && was.Node == m.Node && was.Vote == m.Vote
+		return ok && was.Server().Same(m.Server()) && was.Vote == m.Vote
 	})
 }
 

@@ -45,9 +45,10 @@ const (
 	RuleStrict                 // strict holds may end later
 	RuleMembership             // guarded membership
 	RuleUpgrade                // older programs cannot read the successor
+	RuleFollow                 // the members may change who votes and who holds
 )
 
-// Waiting judges a successor of the charter in force, at a time of the reader's clock.
+// Waiting judges a successor of the charter in force as the owner's, at a time of the reader's clock.
 func (c Chain) Waiting(next Charter, now time.Time) Waiting {
 	prev := c.Current()
 	w := Waiting{guarded: len(prev.Guardians) > 0, hides: hidesChanges(prev, next)}
@@ -74,6 +75,7 @@ func (c Chain) Waiting(next Charter, now time.Time) Waiting {
 	add(&w.Lowers, RuleThreshold, raisesThreshold(prev, next)...)
 	add(&w.Cools, RuleRetention, prolongsRetention(prev, next)...)
 	add(&w.Cools, RuleStrict, prolongsStrictHolds(prev, next)...)
+	add(&w.Cools, RuleFollow, consents(prev, next)...)
 	if Appoints(prev, next) {
 		add(&w.Cools, RuleAppoints, "the first guardians are appointed")
 	}

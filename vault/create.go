@@ -15,7 +15,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
-	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/p2p/denial"
 	"holdfast/p2p/ledgerrpc"
@@ -115,11 +114,11 @@ func Create(ctx context.Context, h local.Home, c CreateOptions) (local.Profile, 
 	return n.profile, n.plan, nil
 }
 
-func (c CreateOptions) version() int64 { return cmp.Or(c.Version, ledger.NewestCharter) }
+func (c CreateOptions) version() int64 { return cmp.Or(c.Version, ledger.CharterV2) }
 
 // checkSettings refuses what the members would refuse.
 func (c CreateOptions) checkSettings() error {
-	if c.Version < 0 || c.Version > ledger.NewestCharter {
+	if c.Version < 0 || c.Version > ledger.CharterV2 {
 		return fmt.Errorf("rule set: %w %d", ledger.ErrVersion, c.Version)
 	}
 	if c.Rights.ValidUnder(ledger.Charter{V: c.version()}) != nil {
@@ -260,7 +259,7 @@ func (n *newVault) pickMembers(byOperator map[ident.PublicKey][]p2p.Node) {
 	for _, nodes := range byOperator {
 		for _, node := range nodes {
 			c := node.Certificate
-			candidates = append(candidates, placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: custody.ZoneOf(c.Operator, c.Zone), Space: max(node.Space, 1), Weight: placement.Full})
+			candidates = append(candidates, placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: ledger.ZoneOf(c.Operator, c.Zone), Space: max(node.Space, 1), Weight: placement.Full})
 			certs = append(certs, c)
 		}
 	}

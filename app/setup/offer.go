@@ -145,7 +145,7 @@ func lookClosed(ctx context.Context, here site.Site, bootstrap []string, now tim
 }
 
 func operatorsOf(c holders.Census, now time.Time) (all []Operator) {
-	usable, others := c.Sort(ledger.NewestCharter, now)
+	usable, others := c.Sort(ledger.CharterV2, now)
 	for key, nodes := range usable {
 		op := Operator{Key: key, Name: nodes[0].Certificate.Name, zone: nodes[0].Certificate.Zone}
 		for _, n := range nodes {

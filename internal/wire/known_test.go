@@ -177,3 +177,22 @@ func TestDecodeMemoryIsBounded(t *testing.T) {
 		t.Errorf("%d bytes allocated for an input of %d", used, len(p))
 	}
 }
+
+func TestOverlay(t *testing.T) {
+	type whole struct {
+		A    int64  `cbor:"a"`
+		B    string `cbor:"b,omitempty"`
+		Rest []byte `cbor:"rest"`
+	}
+	type part struct {
+		A int64  `cbor:"a"`
+		B string `cbor:"b,omitempty"`
+	}
+	got, err := Overlay(MustEncode(whole{1, "gone", []byte("kept")}), part{A: 2})
+	if want := MustEncode(whole{A: 2, Rest: []byte("kept")}); err != nil || string(got) != string(want) {
+		t.Errorf("%x, %v; want %x", got, err, want)
+	}
+	if _, err := Overlay(MustEncode([]int64{1}), part{}); err == nil {
+		t.Error("an array has fields")
+	}
+}

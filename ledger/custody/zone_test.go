@@ -3,6 +3,7 @@ package custody_test
 import (
 	"testing"
 
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 )
@@ -18,7 +19,7 @@ func TestOperatorsThatNameNoZoneAreApart(t *testing.T) {
 		{custody.Holder{Operator: a, Zone: "North"}, custody.Holder{Operator: b, Zone: "north"}, true},
 		{custody.Holder{Operator: a, Zone: "north"}, custody.Holder{Operator: a, Zone: "default"}, false},
 	} {
-		if same := custody.ZoneOf(c.x.Operator, c.x.Zone) == custody.ZoneOf(c.y.Operator, c.y.Zone); same != c.same {
+		if same := ledger.ZoneOf(c.x.Operator, c.x.Zone) == ledger.ZoneOf(c.y.Operator, c.y.Zone); same != c.same {
 			t.Errorf("%+v: compared as the same zone: %v", c, same)
 		}
 		if !c.x.InZone(c.x.ZoneName()) || !c.x.InZone(c.x.Zone) || c.y.InZone(c.x.ZoneName()) != c.same {

@@ -118,7 +118,7 @@ func (v *Vault) GoOver(next ident.Signed) {
 	known := append(slices.Clone(v.Members), v.Others...)
 	v.Members = nil
 	for _, m := range v.Charter.Members {
-		i := slices.IndexFunc(known, func(k Member) bool { return k.Listed() == m })
+		i := slices.IndexFunc(known, func(k Member) bool { return k.Vote.Public() == m.Vote && k.Node.Public() == m.Node })
 		if i < 0 {
 			panic("ledgertest: nobody has the keys of " + m.Name)
 		}

@@ -101,6 +101,9 @@ func (v *vault) checkRequest(x index, r ledger.Request, successor ident.Signed, 
 		if err == nil {
 			err = ledger.CheckVoteKeys(ch, next, now)
 		}
+		if err == nil {
+			err = ledger.CheckGuardiansRead(ch, next, v.viewOf(x).Confirmed)
+		}
 		if err == nil && r.Rescues() {
 			err = ledger.CheckRescueRequest(ch, r, next, now)
 		}

@@ -69,7 +69,7 @@ func newEstate(t *testing.T, random *rand.Rand, weak string) *estate {
 		e.folders = append(e.folders, t.TempDir())
 		c.Ordered = func(under ledger.Charter, request ident.CID) bool { return e.covers(seat, under, request) }
 	}, func(c *ledger.Charter) {
-		c.V, c.Retention, c.Cooling = ledger.NewestCharter, int64(30*oneDay/time.Second), int64(14*oneDay/time.Second)
+		c.V, c.Retention, c.Cooling = ledger.CharterV2, int64(30*oneDay/time.Second), int64(14*oneDay/time.Second)
 		if e.locks {
 			c.StrictHolds = int64(100 * oneDay / time.Second)
 		}

@@ -53,7 +53,7 @@ func (v *vaultPlan) seat(up []p2p.Node, drains partial.Drains, now time.Time) {
 			n.Space = 0
 		}
 		v.index[c.Node], v.up = len(v.up), append(v.up, n)
-		v.nodes = append(v.nodes, placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: custody.ZoneOf(c.Operator, c.Zone), Weight: placement.Full})
+		v.nodes = append(v.nodes, placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: ledger.ZoneOf(c.Operator, c.Zone), Weight: placement.Full})
 	}
 	operators, able := slices.Clone(charter.Admitted), 0
 	for _, m := range charter.Members {

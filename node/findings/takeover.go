@@ -149,7 +149,7 @@ func everybody(charter ledger.Charter, holders []custody.Holder) (all []placemen
 	there := map[ident.PublicKey]bool{}
 	add := func(node, operator ident.PublicKey, zone string) {
 		there[operator] = true
-		all = append(all, placement.Candidate{Node: node, Operator: operator, Zone: custody.ZoneOf(operator, zone), Space: 1 << 40, Weight: placement.Full})
+		all = append(all, placement.Candidate{Node: node, Operator: operator, Zone: ledger.ZoneOf(operator, zone), Space: 1 << 40, Weight: placement.Full})
 	}
 	for _, h := range holders {
 		if charter.Admits(h.Operator) && !there[h.Operator] {

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/placement"
 )
@@ -72,7 +73,7 @@ func (p *planner) seat() {
 			p.nodes[i].Space = 0
 		case !known && operators[holder.Operator]:
 			i = len(p.nodes)
-			p.nodes = append(p.nodes, placement.Candidate{Node: holder.Node, Operator: holder.Operator, Zone: custody.ZoneOf(holder.Operator, holder.Zone)})
+			p.nodes = append(p.nodes, placement.Candidate{Node: holder.Node, Operator: holder.Operator, Zone: ledger.ZoneOf(holder.Operator, holder.Zone)})
 			if held()[h].Shards == 0 {
 				p.nodes[i].Node = ident.PublicKey{}
 			}

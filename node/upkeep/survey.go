@@ -240,7 +240,7 @@ func (s *survey) offer(v *repair.View, in seen) {
 			n.Space = 0 // the ledger would keep its receipts and place nothing with it
 		}
 		v.Candidates = append(v.Candidates, placement.Candidate{
-			Node: c.Node, Operator: c.Operator, Zone: custody.ZoneOf(c.Operator, c.Zone), Space: s.room(charter.ID(), n), Weight: in.audited.Weight(c.Node),
+			Node: c.Node, Operator: c.Operator, Zone: ledger.ZoneOf(c.Operator, c.Zone), Space: s.room(charter.ID(), n), Weight: in.audited.Weight(c.Node),
 		})
 	}
 	silent := slices.Clone(charter.Admitted)
@@ -278,7 +278,7 @@ func (s *survey) elect(ctx context.Context, v *repair.View, charter ledger.Chart
 		up[a.Member.Operator] = true
 	}
 	for _, m := range charter.Members {
-		v.Stewards = append(v.Stewards, repair.Steward{Operator: m.Operator, Alive: up[m.Operator], Late: late[m.Node], Zone: custody.ZoneOf(m.Operator, m.Zone)})
+		v.Stewards = append(v.Stewards, repair.Steward{Operator: m.Operator, Alive: up[m.Operator], Late: late[m.Node], Zone: ledger.ZoneOf(m.Operator, m.Zone)})
 	}
 	return len(up), nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/placement"
 )
@@ -63,7 +64,7 @@ func newPlan(h *Holdings) *plan {
 		zones: map[ident.PublicKey]string{}, mostInZone: map[erasure.Code]int{}, byOperator: map[ident.PublicKey]int{}, byZone: map[string]int{},
 	}
 	for _, holder := range h.custody.Holders() {
-		p.zones[holder.Node] = custody.ZoneOf(holder.Operator, holder.Zone)
+		p.zones[holder.Node] = ledger.ZoneOf(holder.Operator, holder.Zone)
 	}
 	for _, c := range h.Receivers {
 		p.zones[c.Node] = c.Zone

@@ -61,7 +61,7 @@ func NewSurvey(charter ledger.Charter, others []custody.Holder) *Survey {
 	}
 	byZone := map[string][]custody.Holder{}
 	for _, n := range byNode {
-		if key := custody.ZoneOf(n.Operator, n.Zone); key != "" {
+		if key := ledger.ZoneOf(n.Operator, n.Zone); key != "" {
 			byZone[key] = append(byZone[key], n)
 		}
 	}
@@ -84,7 +84,7 @@ func NewSurvey(charter ledger.Charter, others []custody.Holder) *Survey {
 
 func hasDeclaredZone(m ledger.Member) bool {
 	node := custody.Holder{Operator: m.Operator, Zone: m.Zone}
-	return !node.InZone(custody.UnnamedZone) && !node.InZone(m.Name)
+	return !node.InZone(ledger.UnnamedZone) && !node.InZone(m.Name)
 }
 
 func operatorsOutside(byZone map[string][]custody.Holder, lost string) int {

@@ -9,7 +9,6 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/ledger/custody"
 	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/placement/holdings"
@@ -74,7 +73,7 @@ func (m margins) durability(r *round, done object.Commit, absent map[ident.Publi
 		for _, node := range seg.Nodes {
 			if !node.IsZero() {
 				operators[r.nodes[node].cert.Operator] = true
-				zones[custody.ZoneOf(r.nodes[node].cert.Operator, r.nodes[node].cert.Zone)] = true
+				zones[ledger.ZoneOf(r.nodes[node].cert.Operator, r.nodes[node].cert.Zone)] = true
 			}
 		}
 		if rows, have := m.rowsOf(seg.Nodes, func(int) bool { return false }); have < code.N {

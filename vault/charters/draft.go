@@ -29,7 +29,7 @@ func (chg *Changer) successor(ctx context.Context, e seal.Entropy, c Change) (le
 	next.Created, next.Keys = ledger.Millis(chg.Options.Now()), nil
 	next.Members, next.Admitted = slices.Clone(next.Members), slices.Clone(next.Admitted)
 	if c.Upgrade {
-		next.V = ledger.NewestCharter
+		next.V = max(next.V, ledger.CharterV2)
 	}
 	if err := chg.changeMembers(ctx, &next, c); err != nil {
 		return next, err

@@ -109,7 +109,7 @@ func holder(c *ledger.Charter) {
 
 func guarded(c *ledger.Charter) {
 	ledgertest.Guardians(3, 2)(c)
-	c.V, c.GuardedMembers = ledger.NewestCharter, true
+	c.V, c.GuardedMembers = ledger.CharterV2, true
 }
 
 func TestPlan(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/placement"
 )
@@ -50,7 +49,7 @@ func (s *Selector) candidates() func(p2p.Node) placement.Candidate {
 	charter, weights, clock := s.Charter(), s.Weights, s.Options.Now
 	return func(n p2p.Node) placement.Candidate {
 		c := n.Certificate
-		candidate := placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: custody.ZoneOf(c.Operator, c.Zone), Space: n.Space, Weight: weights.of(c.Node)}
+		candidate := placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: ledger.ZoneOf(c.Operator, c.Zone), Space: n.Space, Weight: weights.of(c.Node)}
 		if now := clock(); n.StateAt(now) != p2p.Serving || n.TooOldFor(charter.V) || ledger.CheckHolder(charter, c, now) != nil {
 			candidate.Space = 0
 		}
@@ -62,7 +61,7 @@ func (s *Selector) candidates() func(p2p.Node) placement.Candidate {
 // let nobody have more than one shard of a segment because of them.
 func (p *Placer) addSilent(c ledger.Charter) {
 	for _, m := range c.Members {
-		p.addWithout(placement.Candidate{Node: m.Node, Operator: m.Operator, Zone: custody.ZoneOf(m.Operator, m.Zone)})
+		p.addWithout(placement.Candidate{Node: m.Node, Operator: m.Operator, Zone: ledger.ZoneOf(m.Operator, m.Zone)})
 	}
 	if c.Operators() < p.code.N {
 		return

@@ -35,7 +35,7 @@ func TestCensusAccountsForEveryOperator(t *testing.T) {
 		listed []ident.PublicKey
 		named  int
 	}{{all, 7}, {nil, 6}, {all[:2], 1}} {
-		usable, others := Census{Listed: c.listed, Up: append(slices.Clone(n[:6]), full), Down: []p2p.Node{n[0], n[6]}}.Sort(ledger.NewestCharter, now)
+		usable, others := Census{Listed: c.listed, Up: append(slices.Clone(n[:6]), full), Down: []p2p.Node{n[0], n[6]}}.Sort(ledger.CharterV2, now)
 		if len(usable) != 1 || len(usable[all[0]]) != 1 || len(others) != c.named {
 			t.Errorf("%d listed: %d usable, left out %v", len(c.listed), len(usable), others)
 		}
@@ -100,7 +100,7 @@ func TestOnlySilentListedOperatorsGetASecondRound(t *testing.T) {
 	if !slices.Equal(host.asked, []ident.PublicKey{slow.Certificate.Node, dead.Certificate.Node}) {
 		t.Errorf("asked again: %v", host.asked)
 	}
-	usable, others := c.Sort(ledger.NewestCharter, ledgertest.Start())
+	usable, others := c.Sort(ledger.CharterV2, ledgertest.Start())
 	if len(usable) != 2 || len(others) != 1 {
 		t.Fatalf("%d usable, left out %v", len(usable), others)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/placement/relays"
@@ -197,7 +198,7 @@ func together(kind custody.Domain, a, b custody.Holder) bool {
 	case custody.Operator:
 		return a.Operator == b.Operator
 	case custody.Zone:
-		return a.Zone != "" && custody.ZoneOf(a.Operator, a.Zone) == custody.ZoneOf(b.Operator, b.Zone)
+		return a.Zone != "" && ledger.ZoneOf(a.Operator, a.Zone) == ledger.ZoneOf(b.Operator, b.Zone)
 	}
 	return a.Node == b.Node
 }

@@ -407,10 +407,10 @@ func (insp *Inspector) partyName(kind custody.Domain, h custody.Holder) string {
 func (insp *Inspector) zonesKnown(m *custody.Map) int {
 	zones := map[string]bool{}
 	for _, h := range m.Holders() {
-		zones[custody.ZoneOf(h.Operator, h.Zone)] = true
+		zones[ledger.ZoneOf(h.Operator, h.Zone)] = true
 	}
 	for _, member := range insp.Charter().Members {
-		zones[custody.ZoneOf(member.Operator, member.Zone)] = true
+		zones[ledger.ZoneOf(member.Operator, member.Zone)] = true
 	}
 	delete(zones, "")
 	return len(zones)

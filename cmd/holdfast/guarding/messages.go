@@ -32,7 +32,7 @@ func (guardianMessage) MessageType() string { return "guardian" }
 func GuardianMessageOf(g requests.Confirmed, now time.Time) guardianMessage {
 	m := guardianMessage{Name: g.Name, Key: g.Key.String(), Confirmed: g.Counts(), Old: g.Old(now), Kept: g.Kept, Time: cli.TimeIfSet(g.Time)}
 	if !g.Time.IsZero() {
-		m.OldProgram = g.Reads < ledger.NewestCharter
+		m.OldProgram = g.Reads < ledger.CharterV2
 		m.Age = new(max(now.Sub(g.Time), 0).Seconds())
 	}
 	return m

@@ -39,7 +39,7 @@ func ConfirmedText(g requests.Confirmed, now time.Time) string {
 		return "not confirmed"
 	case g.Outdated:
 		return "has an older holdfast that cannot read this vault: ask them to update it, and to confirm again"
-	case g.Reads < ledger.NewestCharter:
+	case g.Reads < ledger.CharterV2:
 		text += ", with an older holdfast that cannot watch an upgraded vault"
 	}
 	return text + prose.Mark(g.Old(now), ": ask again")

@@ -15,7 +15,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
-	"holdfast/ledger/custody"
+	"holdfast/ledger"
 	"holdfast/node/identity"
 	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
@@ -33,7 +33,7 @@ func (n *nodeFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	thisnode.DirFlag(c, &n.dir)
 	cli.SizeFlag(f, &n.capacity, "capacity", "", "disk space to offer, such as 500GB")
-	f.StringVar(&n.config.Zone, "zone", custody.UnnamedZone, "name for the nodes that can fail together: a rack, a site, a provider; the default is one zone for each operator")
+	f.StringVar(&n.config.Zone, "zone", ledger.UnnamedZone, "name for the nodes that can fail together: a rack, a site, a provider; the default is one zone for each operator")
 	f.StringSliceVar(&n.config.Listen, "listen", []string{"/ip4/127.0.0.1/tcp/0"}, thisnode.ListenForms)
 	f.StringSliceVar(&n.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")
 	f.StringVar(&n.router, "router", "", "router to ask for port forwarding by UPnP or NAT-PMP: auto, its address, or off (default: auto; off with --announce, on loopback, and in networks named test-*)")

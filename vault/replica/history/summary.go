@@ -67,13 +67,13 @@ const (
 	// Layout: row = entry (32) || body (32) || source (16) || kind (1) || clock (8) || time (8) || segments (4)
 	linkRow      = 32 + 32 + 16 + 1 + 8 + 8 + 4
 	notRead      = ^uint32(0) // what the entry introduces is not known
-	kindsInOrder = 6
+	kindsInOrder = 7
 )
 
 var errSummary = errors.New("not a summary of this vault by this device")
 
 func kinds() [kindsInOrder]ledger.Kind {
-	return [...]ledger.Kind{ledger.KindSnapshot, ledger.KindEnrol, ledger.KindRevoke, ledger.KindCharter, ledger.KindRescue, ledger.KindHold}
+	return [...]ledger.Kind{ledger.KindSnapshot, ledger.KindEnrol, ledger.KindRevoke, ledger.KindCharter, ledger.KindRescue, ledger.KindHold, ledger.KindMandate}
 }
 
 // summaryTag authenticates a summary for one vault.
