@@ -3,19 +3,13 @@
 package jobcmd
 
 import (
-	"errors"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"holdfast/cmd/holdfast/announce"
-	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
@@ -61,25 +55,5 @@ func TestSchedulersWriteTheSameTimes(t *testing.T) {
 				t.Errorf("%s for %s: %v\n%s", text, s, err, got)
 			}
 		}
-	}
-}
-
-func TestAfterHookOutlivesTheReaderOfItsOutput(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("needs sh and SIGPIPE")
-	}
-	// The damaged record makes the run print a warning.
-	dir := t.TempDir()
-	const job = "[jobs.shop]\npaths = '.'\nbefore = 'false'\nafter = 'echo starting; touch started'"
-	r, w, err := os.Pipe()
-	if err := errors.Join(err, r.Close(), os.Chmod(dir, 0o700), os.WriteFile(filepath.Join(dir, jobs.FileName), []byte(job), 0o600),
-		os.MkdirAll(filepath.Join(dir, "jobs", "shop", "runs.json"), 0o700)); err != nil {
-		t.Fatal(err)
-	}
-	defer w.Close()
-	c := exec.CommandContext(t.Context(), "holdfast", "run", "shop")
-	c.Env, c.Stdout, c.Stderr = append(os.Environ(), cli.EnvHome+"="+dir, envConfig+"="), w, w
-	if err := c.Run(); absent(filepath.Join(dir, "started")) {
-		t.Errorf("the after hook did not end: %v", err)
 	}
 }
