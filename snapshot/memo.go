@@ -1,21 +1,22 @@
 package snapshot
 
 import (
-	"math"
+	"container/list"
 	"sync"
-
-	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
 // Memo is a map that drops what was not used lately, to stay within its room. It is safe for concurrent use.
 //
 // Values that spare much work have half of the room to themselves. Otherwise the small folders of a tree that does not
 // fit would push out the large ones above them, and each snapshot would be walked whole.
+//
+// It has its own lists, because each importer would compile fifty methods of a generic cache for every K and V.
 type Memo[K comparable, V any] struct {
 	Room int // bytes
 
 	mu          sync.Mutex
-	cheap, dear memoTier[K, V]
+	entries     map[K]*list.Element // of a *memoEntry[K, V], in its tier
+	cheap, dear memoTier
 	hasDropped  bool
 }
 
@@ -24,47 +25,55 @@ const (
 	memoBulk = 160  // what an entry takes besides its value
 )
 
-type memoTier[K comparable, V any] struct {
-	entries *simplelru.LRU[K, weighed[V]]
-	bulk    int
+type memoTier struct {
+	order list.List // the entry that was used last is in front
+	bulk  int
 }
 
-type weighed[V any] struct {
+type memoEntry[K comparable, V any] struct {
+	key   K
 	value V
 	bulk  int
+	tier  *memoTier
 }
 
 // Get returns a value if it is still there.
 func (m *Memo[K, V]) Get(k K) (v V, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.cheap.entries == nil {
+	at, ok := m.entries[k]
+	if !ok {
 		return v, false
 	}
-	w, ok := m.cheap.entries.Get(k)
-	if !ok {
-		w, ok = m.dear.entries.Get(k)
-	}
-	return w.value, ok
+	e := at.Value.(*memoEntry[K, V])
+	e.tier.order.MoveToFront(at)
+	return e.value, true
 }
 
 // Put remembers a value that takes about bulk bytes, and spares as much work as reading so many nodes.
 func (m *Memo[K, V]) Put(k K, v V, bulk int, spares int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.cheap.entries == nil {
-		m.cheap.begin()
-		m.dear.begin()
+	if m.entries == nil {
+		m.entries = map[K]*list.Element{}
 	}
-	to, other := &m.cheap, &m.dear
+	if earlier, ok := m.entries[k]; ok {
+		m.remove(earlier)
+	}
+	e := &memoEntry[K, V]{key: k, value: v, bulk: bulk + memoBulk, tier: &m.cheap}
 	if spares >= dearFrom {
-		to, other = other, to
+		e.tier = &m.dear
 	}
-	other.entries.Remove(k)
-	to.entries.Remove(k)
-	to.entries.Add(k, weighed[V]{v, bulk + memoBulk})
-	to.bulk += bulk + memoBulk
+	m.entries[k] = e.tier.order.PushFront(e)
+	e.tier.bulk += e.bulk
 	m.trim()
+}
+
+func (m *Memo[K, V]) remove(at *list.Element) {
+	e := at.Value.(*memoEntry[K, V])
+	e.tier.order.Remove(at)
+	e.tier.bulk -= e.bulk
+	delete(m.entries, e.key)
 }
 
 // trim drops the oldest entries of the tier that takes more.
@@ -74,10 +83,10 @@ func (m *Memo[K, V]) trim() {
 		if m.dear.bulk > m.cheap.bulk {
 			larger = &m.dear
 		}
-		if larger.entries.Len() <= 1 { // the newest stays in any room
+		if larger.order.Len() <= 1 { // the newest stays in any room
 			return
 		}
-		larger.entries.RemoveOldest()
+		m.remove(larger.order.Back())
 		m.hasDropped = true
 	}
 }
@@ -86,10 +95,7 @@ func (m *Memo[K, V]) trim() {
 func (m *Memo[K, V]) Len() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.cheap.entries == nil {
-		return 0
-	}
-	return m.cheap.entries.Len() + m.dear.entries.Len()
+	return len(m.entries)
 }
 
 // isComplete reports whether all that was put is still there.
@@ -97,8 +103,4 @@ func (m *Memo[K, V]) isComplete() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return !m.hasDropped
-}
-
-func (t *memoTier[K, V]) begin() {
-	t.entries, _ = simplelru.NewLRU(math.MaxInt, func(_ K, w weighed[V]) { t.bulk -= w.bulk }) // only a size below 1 fails
 }

@@ -126,3 +126,23 @@ func TestAMemoStaysInItsRoom(t *testing.T) {
 		t.Errorf("%d entries, the last of which is %d", m.Len(), last)
 	}
 }
+
+func TestAMemoDropsWhatWasNotUsedLately(t *testing.T) {
+	const bulk = 10 << 10
+	m := snapshot.Memo[string, int]{Room: 4*bulk + bulk/2}
+	m.Put("dear", 0, bulk, 1<<20)
+	m.Put("read", 1, bulk, 0)
+	m.Put("replaced", 2, bulk, 1<<20)
+	m.Put("unused", 3, bulk, 0)
+	m.Put("replaced", 4, bulk, 0)
+	m.Get("read")
+	m.Put("new", 5, bulk, 0)
+	if _, isKept := m.Get("unused"); isKept {
+		t.Error("the entry that was not used is kept")
+	}
+	for key, want := range map[string]int{"dear": 0, "read": 1, "replaced": 4, "new": 5} {
+		if got, isKept := m.Get(key); !isKept || got != want {
+			t.Errorf("%s is %d, kept: %v; want %d", key, got, isKept, want)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/internal/syncmap"
 	"holdfast/store/logs"
 )
 
@@ -83,7 +84,7 @@ type Closer struct {
 	Silent  func() []ident.PublicKey // the nodes that do not answer now, for which no call waits; may be nil
 	Leaving []ident.PublicKey        // the nodes that take no rows, and still close their logs
 
-	out sync.Map // nodes that are not asked again
+	out syncmap.Map // nodes that are not asked again
 }
 
 // Skip leaves out a node that is known not to answer.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
 
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -36,7 +36,7 @@ type Vault struct {
 	device ident.PrivateKey
 	shared *p2p.Shared // nil if the host is the caller's
 
-	zones   sync.Map     // of each node, by its key
+	zones   syncmap.Map  // of each node, by its key
 	waiting atomic.Int64 // changes of the ledger that wait for another command
 
 	mu      fan.LongLock // held while session is used

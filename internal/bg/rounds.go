@@ -3,8 +3,9 @@ package bg
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
+
+	"holdfast/internal/syncmap"
 )
 
 // Rounds knows the loops that run under one context, so that a caller with a clock of its own can run their rounds
@@ -16,7 +17,7 @@ type Rounds struct {
 	// Doze, if set, can hold the timers of all loops.
 	Doze *Doze
 
-	loops sync.Map // the keys are *Loop
+	loops syncmap.Map // the keys are *Loop
 }
 
 // stretch returns how long a loop waits in place of d. R may be nil.

@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/ledger"
 )
 
@@ -28,8 +29,8 @@ type vault struct {
 
 	drilling sync.Mutex // held while a drill report is kept
 
-	writing    sync.Map   // entry -> channel: see lockEntry
-	ownerFiles sync.Mutex // see lockOwnerFiles
+	writing    syncmap.Map // entry -> channel: see lockEntry
+	ownerFiles sync.Mutex  // see lockOwnerFiles
 
 	releasing sync.Mutex // held while requests, opinions, releases and confirmations are kept
 	repeats   repeats    // guarded by releasing
@@ -39,8 +40,8 @@ type vault struct {
 	summary   summaryCache
 	damage    damage
 
-	followed sync.Map // lane -> entry: see noteFollowed
-	past     sync.Map // lane -> entries: see FollowPast
+	followed syncmap.Map // lane -> entry: see noteFollowed
+	past     syncmap.Map // lane -> entries: see FollowPast
 
 	changing sync.RWMutex // shared by all changes until they are written: see changeJudged
 

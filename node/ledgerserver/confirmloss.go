@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/member"
@@ -39,7 +39,7 @@ const (
 // others can make this node ask is bounded, and a silent holder keeps only its own vault waiting.
 type LossChecker struct {
 	Holder func(chain ledger.Chain, node ident.PublicKey) Prover
-	busy   sync.Map             // the vaults whose holders are being asked
+	busy   syncmap.Map          // the vaults whose holders are being asked
 	asked  traffic.ProofLimiter // by vault and holder
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/syncmap"
 	"holdfast/node"
 	"holdfast/store/seats"
 )
@@ -37,7 +38,7 @@ type Demand struct {
 	spawned time.Time
 	hosting bg.Group
 	hosts   atomic.Bool
-	warned  sync.Map
+	warned  syncmap.Map
 }
 
 // Use returns when all seats run that can, and keeps them running until release is called: if their process ends,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/offsite/friend/keptstore"
@@ -25,7 +26,7 @@ const searchEvery = 2 * time.Second
 // owners are the keys that own the first charters in a space. A thief can store gigabytes of false ones, so each file is
 // read only once, and a key that was found waits for no search.
 type owners struct {
-	found   sync.Map    // the charter's remote.Version, by ident.PublicKey
+	found   syncmap.Map // the charter's remote.Version, by ident.PublicKey
 	arrived atomic.Bool // a charter, since the last search
 
 	mu       sync.Mutex

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"holdfast/internal/syncmap"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 )
@@ -35,7 +36,7 @@ type folder struct {
 	refused  error // why root may not change the folder; it may still read a copy there
 	throttle throttle
 	tidy     sync.Once
-	durable  sync.Map // of the folders whose own names are flushed
+	durable  syncmap.Map // of the folders whose own names are flushed
 }
 
 func openFolder(dir string, o Options) (Conn, error) {

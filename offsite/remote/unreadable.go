@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"holdfast/internal/syncmap"
 )
 
 // This file tells one bad object from an outage. A server whose disk has rotted cuts the download, or answers as if it
@@ -36,7 +38,7 @@ func InHaste(ctx context.Context) context.Context { return context.WithValue(ctx
 type controls struct {
 	once    Provider
 	clock   Clock
-	damaged sync.Map // of Versions with only Name and ID
+	damaged syncmap.Map // of Versions with only Name and ID
 
 	mu        sync.Mutex
 	byFolder  map[string][]Version // the one to use comes first

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"holdfast/internal/syncmap"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
 )
@@ -27,7 +28,7 @@ type blockID struct {
 // spared is the volumes that have had a read error, and the blocks that were last read from them.
 type spared struct {
 	some    atomic.Bool
-	volumes sync.Map // by folder
+	volumes syncmap.Map // by folder
 
 	mu    sync.Mutex // held during a read, so that two readers do not try the same block
 	dir   string     // for the spool; empty if none is to be made

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/syncmap"
 	"holdfast/store/disk"
 )
 
@@ -65,10 +65,10 @@ type Set struct {
 	cfg      Config
 	read     atomic.Int64
 	denied   atomic.Bool
-	warned   sync.Map // of volumes and causes
-	unlisted sync.Map // the folders that could not be listed whole
+	warned   syncmap.Map // of volumes and causes
+	unlisted syncmap.Map // the folders that could not be listed whole
 	named    named
-	packs    sync.Map // by folder: see Packs
+	packs    syncmap.Map // by folder: see Packs
 
 	unsearched atomic.Pointer[string]
 

@@ -5,9 +5,9 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 
+	"holdfast/internal/syncmap"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filesys"
 )
@@ -59,8 +59,8 @@ type pass struct {
 	setIsTorn     atomic.Bool // such a mark concerns a fileSet
 
 	missesMoves   atomic.Bool             // a name may have left its folder ahead of the walk, so a file may have got past it
-	passedOver    sync.Map                // the loggedNumber of each file that is not saved, because its name keeps the earlier reading
-	unsavedCopies sync.Map                // the name of each log with an old part that is not saved
+	passedOver    syncmap.Map             // the loggedNumber of each file that is not saved, because its name keeps the earlier reading
+	unsavedCopies syncmap.Map             // the name of each log with an old part that is not saved
 	dropsNewFile  bool                    // the walk's, then the merger's: a file that is not saved may be the copy of a deleted one
 	dropsGrowth   atomic.Bool             // what was appended to a file is not saved
 	drained       map[string]bool         // the folders that noteDrained has named, in this pass or an earlier one

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"holdfast/internal/syncmap"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filesys"
 	"holdfast/store/backupdir"
@@ -54,7 +55,7 @@ type place struct {
 	guarded bool        // guard has looked at it
 	closed  fs.FileMode // the permissions that guard has taken
 
-	reserved sync.Map     // see reserve
+	reserved syncmap.Map  // see reserve
 	placing  sync.Mutex   // held while a thing gets its name here
 	pending  atomic.Int32 // the walk, workers and directories inside
 }

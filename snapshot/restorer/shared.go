@@ -4,8 +4,8 @@ import (
 	"hash/maphash"
 	"io/fs"
 	"slices"
-	"sync"
 
+	"holdfast/internal/syncmap"
 	"holdfast/snapshot"
 )
 
@@ -20,7 +20,7 @@ type Shared struct {
 
 	access map[uint64]*snapshot.Node // by path; see accessBefore
 
-	reserved sync.Map // see reserve; workers use it too
+	reserved syncmap.Map // see reserve; workers use it too
 }
 
 // NewShared returns an empty record, for one target.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/seal"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
@@ -29,7 +29,7 @@ const mostLent = 1 << 15
 // loans is what a commit may use of other lanes.
 type loans struct {
 	segments map[ident.CID]bool // also in dedup.before; fixed before anything is read
-	metas    sync.Map           // entry of this lane -> its metadata segment, which lists what it has borrowed
+	metas    syncmap.Map        // entry of this lane -> its metadata segment, which lists what it has borrowed
 }
 
 // borrower finds the loans of a run, and verifies each segment that it borrows more from.

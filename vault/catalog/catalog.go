@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
@@ -27,8 +28,8 @@ type Catalog struct {
 	content  *content.Fetcher
 	mostBulk int // bytes; see tooBulky
 
-	records     sync.Map // entry -> openedRecord
-	toldRecords sync.Map // the tag records and foreign snapshots that a warning has named
+	records     syncmap.Map // entry -> openedRecord
+	toldRecords syncmap.Map // the tag records and foreign snapshots that a warning has named
 
 	finding sync.Mutex // held while a list uses FindForeign
 }

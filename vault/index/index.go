@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/internal/system/linkguard"
 )
 
@@ -41,15 +42,15 @@ type Index struct {
 	lane     ident.PublicKey
 	released atomic.Pointer[map[ident.CID]bool] // see SetReleased
 	signed   atomic.Pointer[map[ident.CID]bool] // see SetSigned
-	made     *sync.Map                          // entries of AddOwn
+	made     *syncmap.Map                       // entries of AddOwn
 	adding   sync.Mutex                         // held by who writes chunks
-	heads    *sync.Map                          // of runs, by their numbers: *runHead
+	heads    *syncmap.Map                       // of runs, by their numbers: *runHead
 
 	longBlocks atomic.Int64 // see keeps
 }
 
 func newIndex(db database, lane ident.PublicKey) *Index {
-	return &Index{db: db, lane: lane, made: new(sync.Map), heads: new(sync.Map)}
+	return &Index{db: db, lane: lane, made: new(syncmap.Map), heads: new(syncmap.Map)}
 }
 
 // Open opens a vault's index, or begins an empty one: also where the file that is

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"strconv"
-	"sync"
 
+	"holdfast/internal/syncmap"
 	budget "holdfast/internal/system/memory"
 	"holdfast/seal"
 )
@@ -65,8 +65,8 @@ type runHead struct {
 	fences []byte // the first key of each block
 	filter filter
 
-	verified sync.Map // number -> block, of a run that is kept
-	extents  []extent // of the blocks of any other run
+	verified syncmap.Map // number -> block, of a run that is kept
+	extents  []extent    // of the blocks of any other run
 }
 
 // shortRun is the most blocks, about 2 MiB, of a run whose blocks stay in memory once their tags are verified.

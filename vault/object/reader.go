@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/internal/syncmap"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/straggler"
 	"holdfast/seal"
@@ -128,9 +129,9 @@ type Reader struct {
 	flow      flow         // of stripes, and of rows that are fetched ahead
 	stripes   *stripes     // nil if only whole rows are fetched
 	misses    atomic.Int64 // see missed
-	fetched   sync.Map     // see hasFetched
-	unspooled sync.Map     // see hasFailed
-	caught    sync.Map     // nodes that have sent wrong bytes without a proof
+	fetched   syncmap.Map  // see hasFetched
+	unspooled syncmap.Map  // see hasFailed
+	caught    syncmap.Map  // nodes that have sent wrong bytes without a proof
 
 	done  <-chan struct{}
 	stop  context.CancelCauseFunc

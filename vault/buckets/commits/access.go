@@ -1,9 +1,8 @@
 package commits
 
 import (
-	"sync"
-
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store/logs"
 	"holdfast/vault/content"
@@ -14,7 +13,7 @@ import (
 type access struct {
 	charter    ident.CID
 	credential shardrpc.Credential
-	nodes      sync.Map // ident.PublicKey -> reached
+	nodes      syncmap.Map // ident.PublicKey -> reached
 }
 
 type reached struct {

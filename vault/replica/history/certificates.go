@@ -1,15 +1,14 @@
 package history
 
 import (
-	"sync"
-
 	"holdfast/internal/ident"
+	"holdfast/internal/syncmap"
 	"holdfast/ledger"
 )
 
 // certificates are those of holders that were verified: a vault has a few nodes, which each
 // of its entries names again. The zero value is empty; it is safe for concurrent use.
-type certificates struct{ verified sync.Map } // object and signature -> ledger.NodeCertificate
+type certificates struct{ verified syncmap.Map } // object and signature -> ledger.NodeCertificate
 
 func (c *certificates) verify(signed ident.Signed) (ledger.NodeCertificate, error) {
 	key := string(signed.Object) + string(signed.Signature[:])
