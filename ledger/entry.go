@@ -66,6 +66,8 @@ type Entry struct {
 
 	// Lost are, for a rescue, the operators whose members have lost their votes, sorted.
 	Lost []ident.PublicKey `cbor:"lost,omitempty"`
+	// Reads is the newest version of the charter that the writer's program reads; 0 if it does not say.
+	Reads int64 `cbor:"reads,omitempty"`
 	// Signer is, for a mandate, the vote key of the member that has signed in the owner's place.
 	Signer ident.PublicKey `cbor:"signer,omitzero" since:"4"`
 	// Hold is what an entry of that kind says. Its encoded form is holdEntry.

@@ -136,8 +136,8 @@ func consents(prev, next Charter) []string {
 	return nil
 }
 
-// newlyDeclined returns the operators whom the owner refuses in next, and did not in prev. A member that
-// loses its vote is left out, since that counts as a removal already. So is a consent, which has waited.
+// newlyDeclined returns the operators whom the owner refuses in next, and did not in prev. One that
+// loses its vote or its place is left out, since other rules count that. So is a consent, which has waited.
 func newlyDeclined(prev, next Charter) []ident.PublicKey {
 	if !prev.Follows() {
 		return nil
@@ -146,6 +146,7 @@ func newlyDeclined(prev, next Charter) []ident.PublicKey {
 		_, voted := prev.Member(o)
 		_, votes := next.Member(o)
 		unseated := voted && !votes
-		return unseated || prev.Declines(o)
+		removed := prev.Admits(o) && !next.Admits(o)
+		return unseated || removed || prev.Declines(o)
 	})
 }

@@ -50,7 +50,10 @@ type CreateOptions struct {
 	Rights    ledger.Rights
 	Options   local.Options
 
-	// Version is that of the charter, and the newest if zero. Only tests set it, to get a vault as early releases made it.
+	Following charters.Following
+	Missed    []ident.PublicKey // operators that are not among Operators only because they cannot take data now
+
+	// Version is that of the charter, and chosen by Following if zero. Only tests set it, to get a vault as early releases made it.
 	Version        int64
 	StrictHolds    time.Duration // how far ahead a strict hold may end; needs version 2
 	GuardedMembers bool          // guardians approve each new member and holder; needs version 2
@@ -66,7 +69,8 @@ type CreateOptions struct {
 // Plan is what a new vault would be.
 type Plan struct {
 	Network  string
-	Version  int64 // of the charter
+	Version  int64         // of the charter
+	Follow   ledger.Follow // zero unless the vault follows its operators
 	Code     erasure.Code
 	Members  []ledger.Member
 	Admitted int      // further operators who may hold shards
@@ -172,7 +176,9 @@ func (n *newVault) make(ctx context.Context) error {
 	if err := n.choose(nodes); err != nil {
 		return err
 	}
-	n.plan.Network, n.plan.Version = n.host.Network(), n.version()
+	if err := n.chooseVersion(nodes); err != nil {
+		return err
+	}
 	if n.Confirm != nil {
 		if err := n.Confirm(n.plan); err != nil {
 			return err
@@ -339,6 +345,7 @@ func (n *newVault) writeCharter() (ident.Signed, error) {
 	c.Members, c.Code = n.plan.Members, ledger.Code(n.plan.Code)
 	c.Retention, c.Cooling, c.Trash = seconds(n.Retention), seconds(n.Cooling), seconds(n.Trash)
 	c.V, c.Expiry, c.StrictHolds, c.GuardedMembers = n.plan.Version, n.Expiry, seconds(n.StrictHolds), n.GuardedMembers
+	c.Follow = n.plan.Follow
 	if c.Upgraded() {
 		c.LongPast = n.longPast()
 	}

@@ -16,6 +16,9 @@ func (n *newVault) takeVoteKeys(answers []poll.Answer[charters.OwnKey]) error {
 	members := n.plan.Members
 	charters.RefuseTaken(members, answers, nil, func(ledger.Member) bool { return false })
 	for i, a := range answers {
+		if a.Err != nil && n.plan.Version == ledger.CharterV3 {
+			return fmt.Errorf("%s provided no vote key, which a vault that follows its operators needs; try again, or add --absent-after 0: %w", a.Member.Name, a.Err)
+		}
 		if a.Err != nil {
 			n.Options.Warn(fmt.Sprintf("%s did not provide a separate vote key for this vault: %v", a.Member.Name, a.Err))
 			continue

@@ -72,6 +72,8 @@ type NewVault struct {
 	Threshold   int           `json:"threshold"`
 	Unguarded   []string      `json:"without_guardians"` // what such a vault cannot do
 	Kit         string        `json:"kit"`
+
+	AbsentAfter int64 `json:"absent_after_seconds"` // after which the operators replace an absent member; 0 if the vault will not follow them
 }
 
 type Operator struct {

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/charters"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
@@ -32,7 +33,31 @@ func (p *Plan) CreateOptions(past longpast.Rule, o local.Options) vault.CreateOp
 	for _, op := range p.Chosen {
 		c.Operators = append(c.Operators, op.Key)
 	}
+	for _, op := range p.Missed(p.Chosen) {
+		c.Missed = append(c.Missed, op.Key)
+	}
+	c.Following = p.following()
+	if follow, err := p.Follow(); err == nil && follow == (ledger.Follow{}) {
+		c.Following.Consent = charters.Refused // the owner has not been told whom it would trust
+	}
 	return c
+}
+
+// following returns the wish of the flag, or else that of the vault before a move.
+func (p *Plan) following() charters.Following {
+	if p.Following.Consent == charters.Unsaid && p.Replaced != nil {
+		return charters.FollowingOf(*p.Replaced)
+	}
+	return p.Following
+}
+
+// Follow returns the consent that a vault of the chosen operators gets; zero if it does not follow them.
+func (p *Plan) Follow() (ledger.Follow, error) {
+	at := charters.Site{Network: p.Offer.Network, Closed: p.Offer.Closed, Nodes: p.Offer.nodes}
+	for _, op := range p.Chosen {
+		at.Zones = append(at.Zones, op.zone)
+	}
+	return p.following().Decide(at)
 }
 
 // CheckGuardians refuses guardians and a threshold that no vault can have.

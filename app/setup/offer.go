@@ -51,6 +51,7 @@ type Offer struct {
 	Operators []Operator // by name
 
 	reach reach
+	nodes []p2p.Node // that have answered
 }
 
 // Survey looks at the network of this machine's pass, or else at the open one behind some addresses. Without
@@ -104,7 +105,7 @@ func look(ctx context.Context, here site.Site, bootstrap []string, now time.Time
 		return Offer{}, err
 	}
 	census := holders.TakeCensus(ctx, h, nil, up)
-	o := Offer{Network: h.Network(), Bootstrap: bootstrap, Operators: operatorsOf(census, now), reach: surveyReach(ctx, h, census.Up)}
+	o := Offer{Network: h.Network(), Bootstrap: bootstrap, Operators: operatorsOf(census, now), reach: surveyReach(ctx, h, census.Up), nodes: census.Up}
 	return o, ctx.Err()
 }
 
@@ -135,6 +136,7 @@ func lookClosed(ctx context.Context, here site.Site, bootstrap []string, now tim
 	}
 	up, _ := h.NodesOf(ctx, q) // the census names those that were not found
 	o.Operators, o.reach = operatorsOf(holders.Census{Listed: keys, Up: up}, now), surveyReach(ctx, h, up)
+	o.nodes = up
 	for i := range o.Operators {
 		op := &o.Operators[i]
 		p, _ := n.List.Participant(op.Key)

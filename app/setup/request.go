@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/notify"
 	"holdfast/internal/typed"
+	"holdfast/vault/charters"
 )
 
 // The indexes of the waiting times that a new vault fixes.
@@ -35,7 +36,8 @@ type Request struct {
 	NoGuardians bool
 	Times       [waitingTimes]string // as typed
 	StrictLimit time.Duration        // how far ahead a strict hold may end
-	Churn       bool                 // only for a gateway
+	Following   charters.Following
+	Churn       bool // only for a gateway
 
 	// The jobs.
 	Exclude     []string

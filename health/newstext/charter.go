@@ -24,6 +24,14 @@ func versionChanges(before, after ledger.Charter) (all []string) {
 	if before.GuardedMembers != after.GuardedMembers {
 		all = append(all, approvalText(after))
 	}
+	if before.Follow != after.Follow {
+		all = append(all, FollowText(after))
+	}
+	for _, o := range after.Declined {
+		if before.Follows() && !before.Declines(o) {
+			all = append(all, "the members may not bring in operator "+o.Short())
+		}
+	}
 	return all
 }
 
@@ -39,4 +47,21 @@ func approvalText(c ledger.Charter) string {
 		return "new operators need the guardians' approval"
 	}
 	return "new operators need no approval"
+}
+
+// FollowText says who changes a vault's operators.
+func FollowText(c ledger.Charter) string {
+	if !c.Follows() {
+		return "the vault does not follow its operators: only the kit changes them"
+	}
+	return "the vault follows its operators: they admit newcomers, and replace a member that is absent for " + prose.FormatSpan(c.AbsentAfter())
+}
+
+// TrustText says whom the owner trusts by a consent. It is empty if there is none.
+func TrustText(f ledger.Follow) string {
+	if f == (ledger.Follow{}) {
+		return ""
+	}
+	return "You trust these operators, and those whom two thirds of them admit later, to keep the vault and to replace a member that is absent for " +
+		prose.SpanOfSeconds(f.AbsentAfter) + "; none of them can read it."
 }

@@ -46,10 +46,14 @@ type Change struct {
 	Admit   []ident.PublicKey                   // operators whose nodes may hold shards
 	Expel   []ident.PublicKey                   // operators who are neither members nor holders any more
 	Renew   bool                                // change the vote keys even if nothing else changes
-	Upgrade bool                                // to the newest version of the charter, in a charter of its own before the rest
+	Upgrade bool                                // to version 2 of the charter, in a charter of its own before the rest
 	Rotate  bool                                // new data goes to the vault's next identity
 	Alter   func(*ledger.Charter) error         // whatever else; it may be called again, and must be the same; nil for nothing
 	Coded   bool                                // Alter names the code for new data: no other one is chosen
+
+	Following Following
+	Decline   []ident.PublicKey // operators that the members of a following vault may not bring in
+	Accept    []ident.PublicKey // operators for which the owner takes that back
 
 	Request     ident.CID // goes on with the successor that this request names; zero for none
 	RequestOnly bool      // a change that has to wait is asked for and not tried
@@ -288,6 +292,9 @@ func (chg *Changer) Prepare(ctx context.Context, e seal.Entropy, c Change) (Plan
 	p := chg.plan(ctx, next)
 	if err := p.waiting.Check(); err != nil {
 		return p, fmt.Errorf("%w: %s", ErrUnguarded, strings.Join(p.lowers, "; "))
+	}
+	if err := chg.checkVetoersRead(ctx, next); err != nil {
+		return p, err
 	}
 	if err := chg.checkEarlyReleases(ctx, next); err != nil {
 		return p, err

@@ -26,7 +26,7 @@ import (
 func (chg *Changer) successor(ctx context.Context, e seal.Entropy, c Change) (ledger.Charter, error) {
 	next := chg.Charter()
 	next.Number, next.Vault, next.Prev = chg.Charter().Number+1, chg.Vault(), chg.Charter().CID()
-	next.Created, next.Keys = ledger.Millis(chg.Options.Now()), nil
+	next.Created, next.Keys, next.Mandate = ledger.Millis(chg.Options.Now()), nil, ledger.Mandate{}
 	next.Members, next.Admitted = slices.Clone(next.Members), slices.Clone(next.Admitted)
 	if c.Upgrade {
 		next.V = max(next.V, ledger.CharterV2)
@@ -47,6 +47,9 @@ func (chg *Changer) successor(ctx context.Context, e seal.Entropy, c Change) (le
 		if err := c.Alter(&next); err != nil {
 			return next, err
 		}
+	}
+	if err := chg.changeFollowing(&next, c); err != nil {
+		return next, err
 	}
 	if c.Rotate {
 		if err := chg.rotate(e, &next); err != nil {
@@ -91,8 +94,9 @@ func (chg *Changer) changeMembers(ctx context.Context, next *ledger.Charter, c C
 
 // OwnKey is a member's vote key for the next charter, with its node's word for it.
 type OwnKey struct {
-	Vote  ident.PublicKey
-	proof ledger.KeyProof
+	Vote      ident.PublicKey
+	certified ident.PublicKey // the vote key of the node's certificate
+	proof     ledger.KeyProof
 }
 
 // askKeys asks the members of a successor for vote keys of their own, and puts them into
@@ -113,6 +117,9 @@ func (chg *Changer) askKeys(ctx context.Context, next *ledger.Charter) (renewal,
 		switch {
 		case a.Err == nil:
 			next.Members[i].Vote = a.Value.Vote
+			if next.NamesServers() {
+				next.Members[i].Certified = a.Value.certified
+			}
 			next.Keys = append(next.Keys, a.Value.proof)
 		case !was || ledger.Upgrades(chg.Charter(), *next): // its key shows that it reads the charter
 			return renewal{}, fmt.Errorf("ask %s for a vote key: %w", a.Member.Name, a.Err)
@@ -143,7 +150,7 @@ func (chg *Changer) askKey(ctx context.Context, m ledger.Member) (OwnKey, error)
 	if err == nil && isReplaced(n.Certificate, chg.Chain().Since(chg.Vault()), chg.Options.Now()) {
 		err = ErrOldServer
 	}
-	return OwnKey{k.Vote, p}, err
+	return OwnKey{k.Vote, n.Certificate.Vote, p}, err
 }
 
 // alike reports whether two charters of one vault say the same but for their place in
@@ -160,9 +167,10 @@ func alike(a, b ledger.Charter) (bool, error) {
 
 func substance(c ledger.Charter) ([]byte, error) {
 	c.Number, c.Vault, c.Prev, c.Created, c.Keys = 1, ident.CID{}, ident.CID{}, 0, nil
+	c.Mandate = ledger.Mandate{}
 	c.Members = slices.Clone(c.Members)
 	for i := range c.Members {
-		c.Members[i].Vote = c.Members[i].Node
+		c.Members[i].Vote, c.Members[i].Certified = c.Members[i].Node, ident.PublicKey{}
 	}
 	c.Guardians, c.Secret = slices.Clone(c.Guardians), nil
 	for i := range c.Guardians {

@@ -99,7 +99,7 @@ func (chg *Changer) canRescue(ctx context.Context, c Change) (Changed, error) {
 	if kept < out.Rescue.Needed {
 		return out, fmt.Errorf("%w: %w: %d of %d members have kept their votes, and %d are needed", replica.ErrVotesLost, ErrBeyondRescue, kept, v.Members, out.Rescue.Needed)
 	}
-	next, err := chg.successor(ctx, seal.Entropy{}, Change{Alter: c.Alter, Upgrade: c.Upgrade})
+	next, err := chg.successor(ctx, seal.Entropy{}, Change{Alter: c.Alter, Upgrade: c.Upgrade, Following: c.Following, Decline: c.Decline, Accept: c.Accept})
 	if err == nil {
 		var same bool
 		if same, err = alike(next, chg.Charter()); err == nil && (!same || c.Rotate || len(c.Replace)+len(c.Add)+len(c.Remove)+len(c.Admit)+len(c.Expel) > 0) {

@@ -42,7 +42,8 @@ func CheckSettings(prev, next ledger.Charter) error {
 // upgradeAndChange makes an upgrade in a charter of its own, and the rest of a change once that is
 // in force. Guardians with older programs cannot read what else an upgrade would change.
 func (chg *Changer) upgradeAndChange(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
-	if !c.Upgrade || chg.Charter().Upgraded() || c.Request.Defined() {
+	needsOwnCharter := c.Upgrade && !chg.Charter().Upgraded() && c.Following.Consent != Given
+	if !needsOwnCharter || c.Request.Defined() {
 		return chg.change(ctx, e, c)
 	}
 	whole, err := chg.successor(ctx, e, c)

@@ -98,6 +98,17 @@ func (f Facts) Due() (all []Item) {
 	return all
 }
 
+// Refused returns the operators of the list that the owner has declined or left out.
+func (f Facts) Refused() []ident.PublicKey {
+	refused := slices.Clone(f.Declined)
+	for _, p := range f.Participants {
+		if p.Votes() && !f.Chain.Current().Admits(p.Key) && f.passedOver(p) {
+			refused = append(refused, p.Key)
+		}
+	}
+	return refused
+}
+
 // hasAnswered reports whether any node of an operator has answered.
 func (f Facts) hasAnswered(operator ident.PublicKey) bool {
 	return slices.ContainsFunc(f.Nodes, func(n p2p.Node) bool { return n.Certificate.Operator == operator })
@@ -163,6 +174,9 @@ func (f Facts) ofHolder(p network.Participant) Kind {
 // passedOver reports whether the owner has decided against an operator before: it could have been chosen when the
 // vault was made, or an earlier charter had it. A refusal needs no file, so it also holds on a recovered machine.
 func (f Facts) passedOver(p network.Participant) bool {
+	if ch := f.Chain.Current(); ch.Follows() {
+		return ch.Declines(p.Key)
+	}
 	return p.Since.Before(ledger.Time(f.Chain.First().Created)) && !slices.Contains(f.Missed, p.Key) ||
 		slices.ContainsFunc(f.Chain.Since(f.Chain.ID()), func(c ledger.Charter) bool { return c.Admits(p.Key) })
 }

@@ -77,6 +77,9 @@ func (rep *Replica) Sign(key ident.PrivateKey, e ledger.Entry, body []byte) (ide
 	e.Vault, e.Charter = rep.vault, rep.charter.CID()
 	e.Height, e.Prev = head.Entry.Height+1, head.CID
 	e.Body, e.Clock = ident.SumDagCBOR(body), rep.Options.Now().UnixMilli()
+	if !rep.charter.NamesServers() {
+		e.Reads = ledger.NewestCharter
+	}
 	return ledger.SignEntry(key, e)
 }
 

@@ -53,6 +53,8 @@ func (s *session) vaultJSON() *messages.NewVault {
 		MayBeLost: margins.Lost, MayBeDown: margins.Down, OnlyRelay: relay.Name, Replaceable: margins.Replaceable, LongPast: s.longPast(),
 		Operators: []messages.Operator{}, Guardians: []messages.Guardian{}, Threshold: s.plan.Needed(), Unguarded: s.unguardedTexts(), Kit: s.plan.KitFile,
 	}
+	follow, _ := s.plan.Follow() // the creation reports what cannot follow
+	v.AbsentAfter = follow.AbsentAfter
 	for _, op := range s.plan.Offer.Operators {
 		o := messages.Operator{
 			Name: op.Name, Key: op.Key.String(), Fingerprint: op.Key.Short(), Founder: s.plan.Offer.Closed && len(op.Inviters) == 0,

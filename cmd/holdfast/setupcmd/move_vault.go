@@ -194,6 +194,7 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 		m.session.line("  the guardians approve every new operator")
 	}
 	m.session.say("%s", vaultcmd.LongPastText(m.session.longPast()))
+	m.session.sayTrust()
 }
 
 func (m *mover) createVault(ctx context.Context, old ledger.Charter, limit time.Duration) error {

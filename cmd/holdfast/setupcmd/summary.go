@@ -71,6 +71,7 @@ func (s *session) confirmSetup(ctx context.Context) error {
 	if hasDatabase && s.plan.OffersSmallChunks() {
 		items = append(items, s.smallChunksItem())
 	}
+	s.sayTrust()
 	s.say("\nThis is what setup will make:")
 	yes, err := s.confirmSummary(ctx, items, "Create the vault?", answerYes)
 	if err == nil && !yes {
@@ -85,6 +86,7 @@ func (m *mover) confirmMove(ctx context.Context, old ledger.Charter, limit time.
 	if limit > 0 {
 		m.session.say("A strict hold may end %s ahead; --strict-holds changes that.", days(limit))
 	}
+	m.session.sayTrust()
 	items := []summaryItem{m.guardiansItem(old), m.session.kitItem(), m.session.longPastItem(), m.session.timesItem()}
 	yes, err := m.session.confirmSummary(ctx, items, "Create it and move?", "no")
 	if err == nil && !yes {

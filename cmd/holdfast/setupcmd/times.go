@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/vaultcmd"
+	"holdfast/health/newstext"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/longpast"
@@ -49,6 +50,7 @@ func (f *flags) defineTimes(fl *pflag.FlagSet, r *setup.Request) {
 	for i, t := range waitingTimes {
 		cli.TermFlag(fl, &r.Times[i], t.flag, t.preset, t.meaning)
 	}
+	vaultcmd.DefineAbsentAfter(fl, &r.Following, vaultcmd.NewVaultsFollow)
 	f.pastPreset = longpast.Default()
 	f.pastFlags.Define(fl, "on")
 	fl.Var((*strictLimit)(&r.StrictLimit), "strict-holds", "allow compliance locks and strict holds that end up to this far ahead, such as 10y")
@@ -118,6 +120,9 @@ func (s *session) warnOfLateTimes(has ledger.Charter) {
 	if s.given("strict-holds") && s.plan.StrictLimit != time.Duration(has.StrictHolds)*time.Second {
 		late = append(late, "--strict-holds")
 	}
+	if s.given("absent-after") && s.plan.Following.After != has.AbsentAfter() {
+		late = append(late, "--absent-after")
+	}
 	if past, _ := longpast.Stated(has); s.pastFlags.Apply(past) != past {
 		late = append(late, "the long past's flags")
 	}
@@ -135,7 +140,16 @@ func days(d time.Duration) string {
 	return prose.Plural(int(d/day), "day")
 }
 
+// sayTrust says whom the owner of a vault that follows its operators trusts.
+func (s *session) sayTrust() {
+	follow, _ := s.plan.Follow() // the creation reports what cannot follow
+	if trust := newstext.TrustText(follow); trust != "" {
+		s.say("\n%s", trust)
+	}
+}
+
 func (s *session) showTimes() {
+	s.sayTrust()
 	if s.brief {
 		s.showRulesBriefly()
 		return

@@ -22,6 +22,8 @@ type createdMessage struct {
 	Kit       string   `json:"kit"`    // the file of the recovery kit
 	Device    string   `json:"device"` // this machine's key
 
+	AbsentAfter int64 `json:"absent_after_seconds"` // after which the operators replace an absent member; 0 if the vault does not follow them
+
 	LeftOut []messages.Unusable `json:"left_out"` // operators that were listed or found, and take no shards
 	*paperFiles
 }

@@ -87,6 +87,10 @@ type vaultMessage struct {
 
 	LongPast longpast.Rule `json:"long_past"`
 
+	AbsentAfter int64        `json:"absent_after_seconds"` // after which the operators replace an absent member; 0 if the vault does not follow them
+	Candidates  []memberJSON `json:"candidates,omitempty"` // servers that the operators have admitted, and that have no vote
+	Declined    []string     `json:"declined,omitempty"`   // operators that the members may not bring in
+
 	Guardians int          `json:"guardians"`
 	Threshold int64        `json:"threshold,omitempty"`
 	People    []personJSON `json:"guardian_list,omitempty"`
@@ -124,6 +128,13 @@ func vaultMessageOf(s *vault.Session) vaultMessage {
 	for _, m := range c.Members {
 		v.Members = append(v.Members, memberJSON{m.Name, m.Operator.String(), m.Node.String(), m.Zone})
 	}
+	v.AbsentAfter = c.Follow.AbsentAfter
+	for _, m := range c.Candidates {
+		v.Candidates = append(v.Candidates, memberJSON{m.Name, m.Operator.String(), m.Node.String(), m.Zone})
+	}
+	for _, o := range c.Declined {
+		v.Declined = append(v.Declined, o.String())
+	}
 	for _, g := range c.Guardians {
 		v.People = append(v.People, personJSON{g.Name, g.Key.String()})
 	}
@@ -158,6 +169,7 @@ func printVault(a *cli.App, s *vault.Session) {
 	}
 	if showsNetwork {
 		a.Printf("%s\n", versionSettings(a, s.Replica.Charter()))
+		printFollowing(a, s.Replica.Charter())
 	} else {
 		a.Printf("rules of version %d%s\n", v.Version, prose.Mark(v.StrictHolds > 0, "   strict holds of up to "+span(v.StrictHolds)))
 	}

@@ -1,6 +1,7 @@
 package vaultcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/erasure"
 	"holdfast/health"
+	"holdfast/health/newstext"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
@@ -43,6 +45,8 @@ type ChangeFlags struct {
 	strictHolds                 string
 	guarded, setsGuarded        bool
 	past                        LongPastFlags
+	following                   charters.Following
+	decline, accept             []string
 	asksMore                    bool // than --replace-guardian
 }
 
@@ -56,6 +60,8 @@ func vaultChange(a *cli.App) *cobra.Command {
 			"protection becomes a request, which waits for the guardians and the cooling-off period. Complete\n" +
 			"it by running the same command again, or by giving its ID as REQUEST. Every change gives the\n" +
 			"members new vote keys, and voids all other open requests. It names them first, and asks on a terminal.\n\n" +
+			"--absent-after lets the operators admit newcomers and replace absent members, so that you need the kit\n" +
+			"for neither. It waits like a deletion, and needs a current holdfast on every node and with every guardian.\n\n" +
 			"--upgrade needs a current holdfast on every node, and older programs cannot use the vault afterwards.\n" +
 			"With guardians, it takes effect at once if each has run guardian confirm with a current program,\n" +
 			"and otherwise after the cooling-off, in which any of them can veto it.\n\n" +
@@ -63,7 +69,8 @@ func vaultChange(a *cli.App) *cobra.Command {
 			"guardians approve it, it waits at least 30 days (60 without guardians), and the same command\n" +
 			"completes it. No stored data is sent again.\n\n" +
 			"In a store of your own without guardians, --now skips these waits, as for allowing compliance locks.\n\n" + followHelp,
-		Example: "  holdfast vault change --follow-network --phrase-file kit.txt\n" +
+		Example: "  holdfast vault change --absent-after 30d --phrase-file kit.txt\n" +
+			"  holdfast vault change --follow-network --phrase-file kit.txt\n" +
 			"  holdfast vault change --replace alpha=omega --phrase-file kit.txt\n" +
 			"  holdfast vault change --guardian anna.key.pub --guardian ben.key.pub --guardian cleo.key.pub --threshold 2 --phrase-file kit.txt\n" +
 			"  holdfast vault change --add-guardian Dora --phrase-file kit.txt\n" +
@@ -77,6 +84,7 @@ func vaultChange(a *cli.App) *cobra.Command {
 			if follow.on {
 				return followNetwork(c.Context(), a, follow, f)
 			}
+			f.decline, f.accept = follow.decline, follow.accept
 			f.setsGuarded = c.Flags().Changed("guarded-membership")
 			c.LocalFlags().VisitAll(func(fl *pflag.Flag) {
 				f.asksMore = f.asksMore || fl.Changed && !slices.Contains([]string{"replace-guardian", "phrase-file", "yes", "reason"}, fl.Name)
@@ -127,12 +135,14 @@ func (f *ChangeFlags) define(c *cobra.Command) {
 	fl.BoolVar(&f.upgrade, "upgrade", false, "upgrade the rules to version 2, which allows holds and guarded membership")
 	cli.TermFlag(fl, &f.strictHolds, "strict-holds", "", strictHoldsHelp+"; a higher limit waits like a deletion")
 	f.past.Define(fl, "unchanged")
+	DefineAbsentAfter(fl, &f.following, "unchanged")
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp+"; =false turns it off, which lowers protection")
 }
 
 // Change reads the flags that need no network. Operators are found later.
 func (f ChangeFlags) Change() (charters.Change, error) {
 	c := charters.Change{Renew: f.renew, Rotate: f.rotate, Upgrade: f.upgrade, RequestOnly: f.requestOnly, Reason: f.reason, Coded: f.Code != ""}
+	c.Following = f.following
 	alter, err := f.times()
 	if err := errors.Join(err, f.past.Check()); err != nil {
 		return c, err
@@ -222,6 +232,9 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 	if err := f.operators(&c, func(ref string) (ident.PublicKey, error) { return findOperator(ctx, a, s, ref) }); err != nil {
 		return err
 	}
+	if err := carryRefusals(ctx, s, &c); err != nil {
+		return err
+	}
 	c.Alter = f.past.alter(longpast.Of(s.Replica.Chain()), c.Alter)
 	if request != "" {
 		k, err := s.Requests.Case(ctx, request)
@@ -286,6 +299,9 @@ func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, chang
 		voided.told = nil
 	}
 	ReportChange(a, out, voided.told, err)
+	if now := s.Replica.Charter(); now.Follow != before.Follow {
+		a.Say("%s", cmp.Or(newstext.TrustText(now.Follow), newstext.FollowText(now)))
+	}
 	if now := longpast.Of(s.Replica.Chain()); now != past {
 		a.Say("%s", LongPastText(now))
 	}
@@ -318,7 +334,7 @@ func (f ChangeFlags) operators(c *charters.Change, find func(ref string) (ident.
 	for _, list := range []struct {
 		refs []string
 		to   *[]ident.PublicKey
-	}{{f.add, &c.Add}, {f.remove, &c.Remove}, {f.admit, &c.Admit}, {f.expel, &c.Expel}} {
+	}{{f.add, &c.Add}, {f.remove, &c.Remove}, {f.admit, &c.Admit}, {f.expel, &c.Expel}, {f.decline, &c.Decline}, {f.accept, &c.Accept}} {
 		for _, ref := range list.refs {
 			key, err := find(ref)
 			if err != nil {

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/erasure"
+	"holdfast/health/newstext"
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
@@ -24,6 +25,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/recovery/keptkit"
 	"holdfast/vault"
+	"holdfast/vault/charters"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/follow"
 	"holdfast/vault/local"
@@ -45,6 +47,7 @@ type createFlags struct {
 	strictHolds                string
 	past                       LongPastFlags
 	guarded                    bool
+	following                  charters.Following
 }
 
 func vaultCreate(a *cli.App) *cobra.Command {
@@ -78,6 +81,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "routine expiry: number of newer complete snapshots of the same device and source that must exist")
 	cli.TermFlag(fl, &f.strictHolds, "strict-holds", "0", strictHoldsHelp)
 	f.past.Define(fl, "on with --expiry-after")
+	DefineAbsentAfter(fl, &f.following, NewVaultsFollow)
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp)
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append, gateway or full")
 	fl.StringVar(&f.kit, "kit", "", "where to write the recovery kit (default: NAME-kit.txt)")
@@ -140,9 +144,9 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 	return c, nil
 }
 
-// protections reads guarded membership, the limit of strict holds and the long past.
+// protections reads guarded membership, following, the limit of strict holds and the long past.
 func (f createFlags) protections(c *vault.CreateOptions) (err error) {
-	c.GuardedMembers = f.guarded
+	c.GuardedMembers, c.Following = f.guarded, f.following
 	c.StrictHolds, err = cli.ParseSpan(cmp.Or(f.strictHolds, "0"))
 	c.LongPast = f.longPast()
 	return errors.Join(err, f.past.Check())
@@ -254,7 +258,7 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 		a.Emit(createdMessage{
 			ID: p.Vault.String(), Vault: p.Vault.String(), Name: p.Name, Network: plan.Network, Version: plan.Version, Code: plan.Code.String(),
 			Members: len(plan.Members), Guardians: len(plan.Guardians), Threshold: plan.Threshold, Law: prose.ListOf(plan.Law),
-			Kit: f.kit, Device: p.Device.Public().String(), LeftOut: unusableOf(plan.LeftOut), paperFiles: printed.files(),
+			AbsentAfter: plan.Follow.AbsentAfter, Kit: f.kit, Device: p.Device.Public().String(), LeftOut: unusableOf(plan.LeftOut), paperFiles: printed.files(),
 		})
 		return
 	}
@@ -262,6 +266,9 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	showPapers(a, printed)
 	guarding.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
 	showAlone(a, a.Out, plan)
+	if trust := newstext.TrustText(plan.Follow); trust != "" {
+		a.Say("%s", trust)
+	}
 	if past := f.longPast(); past.On() {
 		a.Say("%s", LongPastText(past))
 	}
@@ -301,6 +308,9 @@ func ShowPlan(a *cli.App, p vault.Plan) {
 	ShowLeftOut(a, p.LeftOut)
 	for _, line := range p.Law {
 		cli.Writef(a.Err, "  law: %s\n", line)
+	}
+	if trust := newstext.TrustText(p.Follow); trust != "" {
+		cli.Writef(a.Err, "%s\n", trust)
 	}
 	guarding.ShowGuardians(a, a.Err, p.Guardians, p.Threshold)
 	showAlone(a, a.Err, p)

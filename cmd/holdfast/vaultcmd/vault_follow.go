@@ -22,6 +22,7 @@ import (
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/follow"
 	"holdfast/vault/holders"
+	"holdfast/vault/local"
 )
 
 const followHelp = "In a closed network, --follow-network gathers the arrivals, departures and renewals that are due into\n" +
@@ -38,13 +39,13 @@ type followFlags struct {
 func (f *followFlags) define(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.on, "follow-network", false, "make the changes that the closed network's arrivals and departures call for")
 	fl.BoolVar(&f.dryRun, "dry-run", false, "with --follow-network: show the change and make none; needs no recovery words")
-	fl.StringSliceVar(&f.accept, "accept", nil, "with --follow-network: confirm this new operator, by name or fingerprint, even if it was declined")
-	fl.StringSliceVar(&f.decline, "decline", nil, "with --follow-network: make no change for this operator, now or later, by name or fingerprint")
+	fl.StringSliceVar(&f.accept, "accept", nil, "take back --decline for this operator, by name or fingerprint; with --follow-network, also confirm it")
+	fl.StringSliceVar(&f.decline, "decline", nil, "bring this operator in neither now nor later, by name or fingerprint; needs --follow-network unless the vault follows its operators")
 }
 
 // check refuses flags that do not go together.
 func (f followFlags) check(c *cobra.Command, args []string) (err error) {
-	own, shared := []string{"dry-run", "accept", "decline"}, []string{"follow-network", "phrase-file", "yes", "reason", "request-only"}
+	own, shared := []string{"dry-run"}, []string{"accept", "decline", "follow-network", "phrase-file", "yes", "reason", "request-only"}
 	c.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
 		switch {
 		case !flag.Changed || slices.Contains(shared, flag.Name) || f.on == slices.Contains(own, flag.Name):
@@ -74,6 +75,8 @@ type following struct {
 	session *vault.Session
 	facts   follow.Facts
 	skip    []ident.PublicKey // newcomers that are left for another day
+	named   []ident.PublicKey // by --decline
+	kit     *local.Kit        // once it is read
 }
 
 func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change ChangeFlags) error {
@@ -93,6 +96,9 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	if err := r.takeNames(list); err != nil {
 		return err
 	}
+	if err := r.recordRefusals(ctx); err != nil {
+		return err
+	}
 	if err := r.awaitGuardians(ctx); err != nil {
 		return err
 	}
@@ -104,15 +110,25 @@ func followNetwork(ctx context.Context, a *cli.App, flags followFlags, change Ch
 	if err := s.Charters.CheckKnownQuorum(ctx); err != nil {
 		return err
 	}
-	kit, err := a.ReadKit(change.phrase)
-	if err == nil {
-		err = s.Replica.CheckWords(kit.Entropy)
-	}
+	kit, err := r.readKit()
 	if err != nil {
 		return err
 	}
 	defer afterHandover(a, s, s.Replica.Charter(), facts.Silent, kit, change.phrase)
 	return r.apply(ctx, kit.Entropy)
+}
+
+// readKit reads the kit once, since it may come from standard input.
+func (r *following) readKit() (local.Kit, error) {
+	if r.kit != nil {
+		return *r.kit, nil
+	}
+	kit, err := r.ReadKit(r.change.phrase)
+	if err != nil {
+		return kit, err
+	}
+	r.kit = &kit
+	return kit, r.session.Replica.CheckWords(kit.Entropy)
 }
 
 func (r *following) plan() follow.Plan { return r.facts.Plan(r.skip...) }
@@ -159,7 +175,7 @@ func (r *following) takeNames(list *network.List) error {
 	if slices.ContainsFunc(declined, func(o ident.PublicKey) bool { return slices.Contains(accepted, o) }) {
 		return exit.Usagef("--accept and --decline name the same operator")
 	}
-	r.facts.Accepted = accepted
+	r.facts.Accepted, r.named = accepted, declined
 	var others []ident.PublicKey
 	arrivals := slices.DeleteFunc(r.facts.Due(), func(i follow.Item) bool { return i.Kind != follow.Arrives })
 	for _, i := range arrivals {
@@ -298,7 +314,8 @@ func (r *following) askAbout(ctx context.Context, n follow.Item) error {
 		r.facts.Accepted = append(r.facts.Accepted, n.Key)
 		return nil
 	case answer == "n" || answer == "no":
-		return r.remember(n.Key)
+		r.named = []ident.PublicKey{n.Key}
+		return errors.Join(r.remember(n.Key), r.recordRefusals(ctx))
 	}
 	return exit.WithHint(errUnconfirmed, exit.Failed, "run the same command again, and answer y or n")
 }

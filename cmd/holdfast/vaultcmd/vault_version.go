@@ -8,7 +8,9 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
+	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -26,6 +28,15 @@ func versionHint(err error) error {
 		return exit.WithHint(err, exit.Usage, "name the guardians as well: --guardian FILE.pub --guardian FILE.pub")
 	case errors.Is(err, charters.ErrVersionOne):
 		return exit.WithHint(err, exit.Forbidden, "run the same command with --upgrade")
+	case errors.Is(err, charters.ErrCannotFollow):
+		return exit.WithHint(err, exit.Usage, "run the same command with --absent-after 0")
+	case errors.Is(err, charters.ErrNotFollowing):
+		return exit.WithHint(err, exit.Usage, "add --follow-network to the command")
+	case errors.Is(err, charters.ErrOldGuardian):
+		return exit.WithHint(err, exit.Forbidden, "each of them updates holdfast and runs holdfast guardian confirm; then run the same command again")
+	case errors.Is(err, charters.ErrOldDevice):
+		return exit.WithHint(err, exit.Forbidden, "update holdfast there and make a backup, then run the same command again; "+
+			"holdfast vault device revoke NAME --phrase-file KIT removes a device that is gone")
 	case errors.Is(err, charters.ErrOldProgram):
 		return cli.OrReplace(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; {command}, or --remove-operator, takes an operator out of the vault")
 	}
@@ -66,4 +77,18 @@ func versionSettings(a *cli.App, c ledger.Charter) string {
 		guarded = "on"
 	}
 	return fmt.Sprintf("%s %d   %s   guarded membership is %s", name, c.V, newstext.StrictHoldsText(c), guarded)
+}
+
+// printFollowing says whom a vault that follows its operators may take in.
+func printFollowing(a *cli.App, c ledger.Charter) {
+	if !c.Follows() {
+		return
+	}
+	a.PrintSentence(newstext.FollowText(c))
+	for _, s := range c.Candidates {
+		a.Printf("  candidate %-13s operator %s   zone %s\n", visible.Name(s.Name), prose.Short(s.Operator.String()), visible.Name(s.Zone))
+	}
+	for _, o := range c.Declined {
+		a.Printf("  declined operator %s\n", prose.Short(o.String()))
+	}
 }

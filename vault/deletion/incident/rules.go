@@ -49,7 +49,11 @@ func laterRules(c ledger.Charter) []string {
 	if c.GuardedMembers {
 		members = "Each new member or operator needs the guardians’ approval."
 	}
-	return []string{"Backups can be held, so that they do not expire.", strict, members}
+	rules := []string{"Backups can be held, so that they do not expire.", strict, members}
+	if c.Follows() {
+		rules = append(rules, fmt.Sprintf("Without the owner, a quorum of the members can admit operators, and replace one that is absent for %s.", span(c.Follow.AbsentAfter)))
+	}
+	return rules
 }
 
 func admitted(c ledger.Charter) string {
