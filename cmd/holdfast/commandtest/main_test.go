@@ -13,15 +13,8 @@ import (
 )
 
 // TestMain puts this test program on the PATH as holdfast.
+// It does not call effort.InMemory, because holdfast takes every folder below /dev for one of the system.
 func TestMain(m *testing.M) {
 	effort.Patient()
-	testscript.Main(inMemory{m}, map[string]func(){"holdfast": func() { os.Exit(root.Main()) }})
-}
-
-// inMemory keeps the tests' files in memory. The program itself must not parse the tests' flags.
-type inMemory struct{ *testing.M }
-
-func (m inMemory) Run() int {
-	effort.InMemory()
-	return m.M.Run()
+	testscript.Main(m, map[string]func(){"holdfast": func() { os.Exit(root.Main()) }})
 }
