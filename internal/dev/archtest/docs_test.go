@@ -17,6 +17,9 @@ var (
 	pageInCode  = regexp.MustCompile(`\b(docs/[\w/-]+\.(?:md|ya?ml|json|toml|service|py))\b(?:#([\w-]+)|, section (\d+))?`)
 )
 
+// contents holds each file that was read, for the tests that follow.
+var contents = map[string]string{}
+
 // readFiles returns the module's files with one of the extensions, by slash-separated path.
 func readFiles(t *testing.T, extensions ...string) map[string]string {
 	t.Helper()
@@ -30,9 +33,15 @@ func readFiles(t *testing.T, extensions ...string) map[string]string {
 		case d.IsDir() || !slices.Contains(extensions, path.Ext(name)):
 			return nil
 		}
-		text, err := fs.ReadFile(tree, name)
-		files[name] = string(text)
-		return err
+		if _, isRead := contents[name]; !isRead {
+			text, err := fs.ReadFile(tree, name)
+			if err != nil {
+				return err
+			}
+			contents[name] = string(text)
+		}
+		files[name] = contents[name]
+		return nil
 	})
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found %d files of %v: %v", len(files), extensions, err)
@@ -40,8 +49,24 @@ func readFiles(t *testing.T, extensions ...string) map[string]string {
 	return files
 }
 
+// linesWith returns the lines of a text that have one of some words. An expression that does not begin with fixed
+// letters takes seconds to go through all sources, so it gets only the lines in which it can match.
+func linesWith(text string, words ...string) string {
+	var found strings.Builder
+	for line := range strings.Lines(text) {
+		if hasAny(line, words...) {
+			found.WriteString(line)
+		}
+	}
+	return found.String()
+}
+
+func hasAny(text string, words ...string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
+}
+
 func hasAnchor(page, anchor string) bool {
-	return slices.ContainsFunc(headingLine.FindAllStringSubmatch(page, -1), func(m []string) bool {
+	return slices.ContainsFunc(headingLine.FindAllStringSubmatch(linesWith(page, "# "), -1), func(m []string) bool {
 		return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-") == anchor
 	})
 }
@@ -71,7 +96,7 @@ func TestLinksResolve(t *testing.T) {
 func TestPagesNamedInCodeExist(t *testing.T) {
 	pages := readFiles(t, ".md")
 	for name, text := range readFiles(t, ".go", ".yml", ".yaml", ".service", ".toml", ".html", ".js", ".sh", ".py") {
-		for _, m := range pageInCode.FindAllStringSubmatch(text, -1) {
+		for _, m := range pageInCode.FindAllStringSubmatch(linesWith(text, "docs/"), -1) {
 			_, err := fs.Stat(os.DirFS(root), m[1])
 			if page := pages[m[1]]; err != nil || m[2] != "" && !hasAnchor(page, m[2]) || m[3] != "" && !strings.Contains(page, "\n## "+m[3]+". ") {
 				t.Errorf("%s: %s does not exist", name, m[0])

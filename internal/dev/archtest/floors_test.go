@@ -22,12 +22,8 @@ func TestFoldersImportOnlyLowerFloors(t *testing.T) {
 
 func TestNoTwoShippedPackagesShareAName(t *testing.T) {
 	eachSystem(t, func(t *testing.T, goos string) {
-		closure, err := Closure(t.Context(), root, goos, module+"/cmd/holdfast")
-		if err != nil {
-			t.Fatal(err)
-		}
 		byName := map[string]string{}
-		for _, pkg := range Within(closure, module) {
+		for _, pkg := range Within(linked(t, goos), module) {
 			if other, isTaken := byName[path.Base(pkg)]; isTaken {
 				t.Errorf("%s has the name of %s", pkg, other)
 			}

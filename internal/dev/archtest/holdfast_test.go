@@ -53,6 +53,22 @@ func graph(t *testing.T, goos string) Graph {
 	return g
 }
 
+// programs holds the packages of each system's program for the tests that follow.
+var programs = map[string][]string{}
+
+func linked(t *testing.T, goos string) []string {
+	t.Helper()
+	if closure, ok := programs[goos]; ok {
+		return closure
+	}
+	closure, err := Closure(t.Context(), root, goos, module+"/cmd/holdfast")
+	if err != nil {
+		t.Fatal(err)
+	}
+	programs[goos] = closure
+	return closure
+}
+
 // libp2p is known below p2p alone.
 func TestLibp2pStaysBelowP2P(t *testing.T) {
 	eachSystem(t, func(t *testing.T, goos string) {
@@ -81,11 +97,7 @@ func TestNodeCannotDecrypt(t *testing.T) {
 
 // One import of libp2p's root package would add some 140 packages that parse network input and are never used.
 func TestOnlyTCPIsLinked(t *testing.T) {
-	closure, err := Closure(t.Context(), root, runtime.GOOS, module+"/cmd/holdfast")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, pkg := range Within(closure, "github.com/pion", "github.com/quic-go", "go.uber.org/fx") {
+	for _, pkg := range Within(linked(t, runtime.GOOS), "github.com/pion", "github.com/quic-go", "go.uber.org/fx") {
 		t.Errorf("the program links %s", pkg)
 	}
 }

@@ -33,6 +33,9 @@ func TestFilesAreChangedThroughLinkguard(t *testing.T) {
 		}
 		for i, line := range strings.Split(source, "\n") {
 			code, _, _ := strings.Cut(line, "//")
+			if !hasAny(code, "os.", "flock.") {
+				continue
+			}
 			onlyReads := strings.Contains(code, "os.O_RDONLY") && !strings.Contains(code, "os.O_CREATE")
 			if call := unguarded.FindString(code); call != "" && !onlyReads {
 				t.Errorf("%s:%d: %s...) follows any link; use the function of package linkguard, or package lockfile for a lock", name, i+1, call)

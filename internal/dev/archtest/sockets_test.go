@@ -72,11 +72,7 @@ func TestBypassesOfSocketsAreFound(t *testing.T) {
 }
 
 func TestTheProgramLinksNoVirtualNetwork(t *testing.T) {
-	closure, err := Closure(t.Context(), root, runtime.GOOS, module+"/cmd/holdfast")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, pkg := range Within(closure, module+"/internal/dev/virtualnet", "testing/synctest") {
+	for _, pkg := range Within(linked(t, runtime.GOOS), module+"/internal/dev/virtualnet", "testing/synctest") {
 		t.Errorf("the program links %s", pkg)
 	}
 }
