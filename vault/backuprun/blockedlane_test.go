@@ -92,14 +92,7 @@ func TestLiarKeepsNoRefusedDraftAlive(t *testing.T) {
 			return &ledgerrpc.HeadError{Err: ledger.ErrAttempt, Floor: now + ledger.ClockSkew.Milliseconds()/2}
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			for range 8 {
-				if dropsDraftBesideLiar(t, refusal) {
-					return
-				}
-			}
-			t.Error("the draft is only given up while the liar is not heard")
-		})
+		t.Run(name, func(t *testing.T) { dropDraftBesideLiar(t, refusal) })
 	}
 }
 
@@ -129,21 +122,20 @@ func (v votesLate) Propose(ctx context.Context, vault ident.CID, proposal, entry
 	}
 }
 
-// dropsDraftBesideLiar makes a backup after a spoilt draft, with a liar who answers before the others. It reports whether
-// his refusal was among those for which the draft was given up. A run without it shows nothing: two honest refusals end
-// an attempt, and they can still overtake his inside the writer.
-func dropsDraftBesideLiar(t *testing.T, refusal func(now int64) error) bool {
+// dropDraftBesideLiar makes a backup after a spoilt draft, with a liar who answers before the others. Their refusals can
+// still overtake his inside the writer, so TestHopelessEntryIsGivenUpWhateverALiarSays in p2p/driver fixes that order.
+func dropDraftBesideLiar(t *testing.T, refusal func(now int64) error) {
 	t.Helper()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, _ := m.prepareEntry(t, s, "one")
 	spoilDraft(t, s, signed)
 	members := s.Replica.Charter().Members
-	var heard atomic.Bool
+	var isGivenUp atomic.Bool
 	m.opts.Warn = func(text string) {
 		t.Log("warning:", text)
-		if strings.Contains(text, replica.ErrGivenUp.Error()) && strings.Contains(text, members[0].Name+": ") {
-			heard.Store(true)
+		if strings.Contains(text, replica.ErrGivenUp.Error()) {
+			isGivenUp.Store(true)
 		}
 	}
 	s, err := vault.Open(t.Context(), m.home, "shop", m.opts)
@@ -161,7 +153,9 @@ func dropsDraftBesideLiar(t *testing.T, refusal func(now int64) error) bool {
 	must(t, err)
 	_, err = Run(t.Context(), s, Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"})
 	must(t, err)
-	return heard.Load()
+	if !isGivenUp.Load() {
+		t.Error("no warning says that the draft is given up")
+	}
 }
 
 // Two members repeat their votes, one refuses for good, and one is gone.
