@@ -36,7 +36,7 @@ func (s *Session) Hold(ctx context.Context, wanted []Hold) (added []Hold, err er
 	for len(holds) > 0 {
 		h := holds[0]
 		holds = holds[1:]
-		_, err := s.Replica.Append(ctx, s.Replica.Profile.Device, ledger.Entry{Kind: ledger.KindHold, Hold: h}, ledger.HoldBody())
+		_, err := s.Replica.Submit(ctx, &replica.Submission{Entry: ledger.Entry{Kind: ledger.KindHold, Hold: h}, Body: ledger.HoldBody()})
 		refused := errors.Is(err, replica.ErrGivenUp) && errors.Is(err, ledger.ErrReleasing)
 		switch {
 		case refused && len(h.Targets) > 1:

@@ -1,6 +1,7 @@
 package bucketvault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,11 +20,16 @@ import (
 // longestTurn is how long another command of the profile is waited for, unless the context ends first.
 const longestTurn = 30 * 24 * time.Hour
 
+// freezeWait is how long a commit waits for a change of the vault's rules. It keeps other commands of the profile
+// waiting meanwhile, and one of these may complete the change. Writes go on, and the commit is repeated.
+const freezeWait = 15 * time.Second
+
 // awaitTurn opens a session that has the writer's lock.
 func (v *Vault) awaitTurn(ctx context.Context) (*vault.Session, error) {
 	var waits int64
 	defer func() { v.waiting.Add(-waits) }()
 	o := v.cfg.Options
+	o.FreezeWait = cmp.Or(o.FreezeWait, freezeWait)
 	o.Adds, o.Wait, o.Waits = true, longestTurn, func() {
 		waits++
 		if v.waiting.Add(1); v.cfg.Options.Waits != nil {

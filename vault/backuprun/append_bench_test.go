@@ -50,7 +50,7 @@ func BenchmarkAppend(b *testing.B) {
 		c, p := prepareSmall(b, s)
 		b.StartTimer()
 		begin := time.Now()
-		final, err := s.Replica.Append(b.Context(), s.Replica.Profile.Device, p.entry, p.encoded)
+		final, err := s.Replica.Append(b.Context(), s.Replica.Profile.Device, p.own.Entry, p.own.Body)
 		if err != nil || !final.OnAll() {
 			b.Fatalf("%d acks, %v", final.Acks, err)
 		}

@@ -3,11 +3,9 @@ package backuprun
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"holdfast/internal/ident"
-	"holdfast/p2p/poll"
 	"holdfast/seal"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
@@ -37,6 +35,7 @@ func Run(ctx context.Context, opened *vault.Session, b Backup) (Result, error) {
 	}
 	before := 0
 	for try := 1; ; try++ {
+		began := s.Charter().CID()
 		r, err := s.backupOnce(ctx, b)
 		r.Segments += before
 		s.noteClosing(ctx, err)
@@ -46,7 +45,7 @@ func Run(ctx context.Context, opened *vault.Session, b Backup) (Result, error) {
 		if err == nil || try == maxAgain {
 			return r, err
 		}
-		again, err := s.again(ctx, b, err)
+		again, err := s.again(ctx, b, began, err)
 		if !again {
 			return r, err
 		}
@@ -141,7 +140,7 @@ func (s session) newCommit(ctx context.Context, b Backup) (c *commit, work conte
 	c.dedup.splitter = splitter
 	archiver := &archiver.Archiver{Sink: sink{c.writer, splitter}, Options: b.Archive}
 	c.reader = s.newSourceReader(c.subject, archiver, reusing{sink{w: c.writer}, c.dedup, splitter})
-	c.entries = &entryMaker{entrySession: s, subject: c.subject, archiver: archiver, dedup: c.dedup, refs: c.refs, open: first}
+	c.entries = &entryMaker{entrySession: s, subject: c.subject, archiver: archiver, dedup: c.dedup, refs: c.refs, began: s.Charter().CID(), open: first}
 	c.checkpoints = &checkpointer{checkpointSession: s, subject: c.subject, reader: c.reader, writer: c.writer, entries: c.entries, growth: grown}
 	return c, work, nil
 }
@@ -243,10 +242,14 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	final, err := c.session.Replica.AppendWhile(ctx, c.session.Replica.Profile.Device, p.entry, p.encoded, func(err error) bool {
-		return errors.Is(err, poll.ErrNoQuorum) && !poll.TurnedDown(err) && c.session.Replica.Line.WasAway(ctx)
-	})
+	final, err := c.session.submit(ctx, p.own)
+	for lacksAnswers(err) && c.session.wasAway(ctx) {
+		final, err = c.session.submit(ctx, p.own)
+	}
 	if err != nil {
+		return Result{}, err
+	}
+	if p, err = p.asCommitted(); err != nil {
 		return Result{}, err
 	}
 	c.session.noteSettings(final.Link.CID, due)

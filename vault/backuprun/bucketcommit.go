@@ -66,8 +66,12 @@ func CommitBuckets(ctx context.Context, opened *vault.Session, c BucketCommit) (
 	}
 	s.recallClosing()
 	for try := 1; ; try++ {
+		began := s.Charter().CID()
 		l, err := s.commitBucketsOnce(ctx, c)
 		s.noteClosing(ctx, err)
+		if try < maxAgain && s.isOutrun(ctx, began, err) { // the logs stay, and only the metadata is stored again
+			continue
+		}
 		named := poll.NamedBy(err, ledger.ErrClosing)
 		closing := errors.Is(err, replica.ErrGivenUp) && errors.Is(err, ledger.ErrClosing)
 		switch {
@@ -106,8 +110,12 @@ func (s session) commitBucketsOnce(ctx context.Context, c BucketCommit) (history
 	if err != nil {
 		return history.Link{}, err
 	}
-	final, err := s.Replica.Append(ctx, s.Replica.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot, Source: history.BucketSource()}, encoded)
+	own := replica.Submission{Entry: ledger.Entry{Kind: ledger.KindSnapshot, Source: history.BucketSource()}, Body: encoded, Under: s.Charter().CID()}
+	final, err := s.Replica.Submit(ctx, &own)
 	if err != nil {
+		return history.Link{}, err
+	}
+	if body, err = ledger.ParseSnapshotBody(own.Body); err != nil { // a new charter may have left out some holders
 		return history.Link{}, err
 	}
 	s.noteSettings(final.Link.CID, c.Settings)
@@ -151,7 +159,7 @@ func (s session) bucketBody(ctx context.Context, c BucketCommit, refs ledger.Raw
 	if err != nil {
 		return ledger.SnapshotBody{}, err
 	}
-	r := s.roundWith(c.Nonce, nodes)
+	r := s.roundWith(s.Charter().Coded(), c.Nonce, nodes)
 	done, sealed, err := s.placeBucketMeta(ctx, r, c, refs)
 	if err == nil {
 		done, err = receiptRound{s, r}.addClosed(ctx, done, c.Closed)

@@ -147,7 +147,7 @@ func (r receiptRound) askReceipt(ctx context.Context, node ident.PublicKey, shar
 		return s
 	}
 	if s.receipt, s.err = r.session.Holder(node).Receipt(ctx, r.nonce, refs); s.err == nil {
-		s.err = r.checkReceiptOf(s.nodeOf, s.receipt, shards)
+		s.err = r.judgeReceipt(ctx, s.cert, s.receipt, r.nonce, shards)
 	}
 	return s
 }

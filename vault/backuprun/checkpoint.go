@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
-	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
@@ -37,9 +37,8 @@ type checkpointSession interface {
 	Warn(format string, args ...any)
 	history() *history.History
 	findNodes(ctx context.Context) ([]p2p.Node, error)
-	newRound(nodes []p2p.Node) (*round, error)
-	signDraft(e ledger.Entry, body []byte) (ident.Signed, error)
-	offerOwn(ctx context.Context, signed ident.Signed, body []byte) (replica.Final, error)
+	roundFor(code erasure.Code, nodes []p2p.Node) (*round, error)
+	submit(ctx context.Context, own *replica.Submission) (replica.Final, error)
 	wasAway(ctx context.Context) bool
 }
 
@@ -108,11 +107,14 @@ func (c *checkpointer) makeCheckpoint(ctx context.Context, over <-chan struct{})
 		}
 	}
 	p := *c.cut
-	if p.encoded == nil {
+	if p.own == nil {
 		return errNotFinal
 	}
 	final, err := c.appendPatiently(ctx, p.prepared, over)
 	if err != nil {
+		return err
+	}
+	if p.prepared, err = p.asCommitted(); err != nil {
 		return err
 	}
 	if err := c.entries.takeOwn(final.Link, p.body, p.done); err != nil {
@@ -131,7 +133,6 @@ func (c *checkpointer) makeCheckpoint(ctx context.Context, over <-chan struct{})
 type cutting struct {
 	prepared // zero until all of it is on disk
 	part     *object.Checkpoint
-	signed   ident.Signed // its entry; zero until it is offered
 }
 
 // cutOff places what was stored so far under an entry of its own, and opens the next
@@ -172,10 +173,10 @@ func (c *checkpointer) nextRound(ctx context.Context, over <-chan struct{}) (*ro
 		looking, cancel := pace.Within(ctx, poll.AskLimit)
 		defer cancel()
 		if nodes, err := c.findNodes(looking); err == nil {
-			return c.newRound(nodes)
+			return c.roundFor(c.entries.open.code, nodes)
 		}
 	}
-	return c.newRound(c.entries.open.found)
+	return c.roundFor(c.entries.open.code, c.entries.open.found)
 }
 
 // How long members that do not answer are given before they are asked again.
@@ -189,18 +190,10 @@ const (
 // and a long backup does not end because of a short outage. When the reading is over
 // it is offered once more, and again if the whole network was out of reach.
 func (c *checkpointer) appendPatiently(ctx context.Context, p prepared, over <-chan struct{}) (replica.Final, error) {
-	signed := c.cut.signed
-	if signed.IsZero() {
-		var err error
-		if signed, err = c.signDraft(p.entry, p.encoded); err != nil {
-			return replica.Final{}, fmt.Errorf("append entry: %w", err)
-		}
-		c.cut.signed = signed
-	}
 	last := false
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
-		final, err := c.offerOwn(ctx, signed, p.encoded)
-		if err == nil || ctx.Err() != nil || !errors.Is(err, poll.ErrNoQuorum) || poll.TurnedDown(err) {
+		final, err := c.submit(ctx, p.own)
+		if ctx.Err() != nil || !lacksAnswers(err) {
 			return final, err
 		}
 		if last {
@@ -219,6 +212,9 @@ func (c *checkpointer) appendPatiently(ctx context.Context, p prepared, over <-c
 		}
 	}
 }
+
+// lacksAnswers reports whether an entry has found too few members, and none has refused it for good.
+func lacksAnswers(err error) bool { return errors.Is(err, poll.ErrNoQuorum) && !poll.TurnedDown(err) }
 
 // errNotFinal says that a snapshot would refer to a checkpoint that is in no certified entry.
 var errNotFinal = errors.New("data stored earlier in this backup is not in a certified entry")

@@ -10,8 +10,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
+	"holdfast/p2p/shardrpc"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/local"
+	"holdfast/vault/object"
 	"holdfast/vault/replica"
 )
 
@@ -23,10 +25,15 @@ var ErrReleased = errors.New("data that this backup reuses is being deleted")
 const maxAgain = 4
 
 // again reports whether a backup that has failed with err is to begin again: members
-// told it which segments are closing, and from now on nothing is built on these.
+// told it which segments are closing, and from now on nothing is built on these. Began is
+// the charter under which it started.
 //
 // SPEC: A writer MUST NOT rely on a released segment or one refused with 26; it sends those chunks again.
-func (s session) again(ctx context.Context, b Backup, err error) (bool, error) {
+func (s session) again(ctx context.Context, b Backup, began ident.CID, err error) (bool, error) {
+	if b.Stream == nil && s.isOutrun(ctx, began, err) {
+		s.Warn("the vault's rules have changed; the backup begins again under the new ones")
+		return true, nil
+	}
 	if lost, ok := errors.AsType[lostTreesError](err); ok && ctx.Err() == nil {
 		s.Warn("%v; they are sent again", lost)
 		s.AvoidFromNow(lost.segments)
@@ -49,6 +56,20 @@ func (s session) again(ctx context.Context, b Backup, err error) (bool, error) {
 	}
 	s.leavePassed(ctx) // a refusal names only some segments
 	return true, nil
+}
+
+// isOutrun reports whether a run has failed for a change of the charter that it could not follow on its way. The
+// session is then ready to begin again under the new one.
+func (s session) isOutrun(ctx context.Context, began ident.CID, err error) bool {
+	lostHolders := errors.Is(err, object.ErrTooFewHolders) && errors.Is(err, shardrpc.ErrForbidden)
+	if !lostHolders && !errors.Is(err, replica.ErrOutrun) {
+		return false
+	}
+	if _, err := s.Begin(ctx); err != nil {
+		s.Replica.Options.Log.Debug("cannot begin again under new rules", "error", err)
+		return false
+	}
+	return s.Charter().CID() != began
 }
 
 // closingName is the file in the cache with what members have called closing. A release may

@@ -12,6 +12,7 @@ import (
 	"holdfast/snapshot/archiver"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
 )
 
@@ -23,6 +24,7 @@ type entryMaker struct {
 	dedup    *dedup
 	refs     *references
 
+	began  ident.CID           // the charter whose recipient and code the writer uses
 	open   *round              // of the entry that is being filled
 	own    int                 // how many segments the final entries have introduced
 	placed [][]ident.PublicKey // who holds the shards of these
@@ -47,11 +49,27 @@ type part interface {
 
 // prepared is a commit whose shards are all on disk, with the entry that names them.
 type prepared struct {
-	snap    snapshot.Snapshot
-	entry   ledger.Entry
-	body    ledger.SnapshotBody
-	encoded []byte
-	done    object.Commit
+	snap snapshot.Snapshot
+	own  *replica.Submission
+	body ledger.SnapshotBody
+	done object.Commit
+}
+
+// asCommitted returns p as its final entry has it. After a change of the charter, that may name fewer shards.
+func (p prepared) asCommitted() (prepared, error) {
+	body, err := ledger.ParseSnapshotBody(p.own.Body)
+	if err != nil {
+		return p, err
+	}
+	p.body = body
+	for i, seg := range body.Segments {
+		for shard, row := range seg.Placement {
+			if row == ledger.Nowhere {
+				p.done.Segments[i].Nodes[shard] = ident.PublicKey{}
+			}
+		}
+	}
+	return p, nil
 }
 
 // prepare makes the snapshot, places the metadata segment and collects the receipts.
@@ -92,7 +110,8 @@ func (e *entryMaker) prepare(ctx context.Context, r *round, w part, snap snapsho
 	if err != nil {
 		return prepared{}, err
 	}
-	return prepared{snap, ledger.Entry{Kind: ledger.KindSnapshot, Source: e.subject.source()}, body, encoded, done}, nil
+	own := &replica.Submission{Entry: ledger.Entry{Kind: ledger.KindSnapshot, Source: e.subject.source()}, Body: encoded, Under: e.began}
+	return prepared{snap, own, body, done}, nil
 }
 
 func (s session) sealSnapshot(snap snapshot.Snapshot) ([]byte, error) {

@@ -232,7 +232,7 @@ func commitClaims(t *testing.T, s *vault.Session, garbage []byte, claim func(sea
 	if err != nil {
 		t.Fatal(err)
 	}
-	final, err := c.session.Replica.Append(t.Context(), s.Replica.Profile.Device, p.entry, p.encoded)
+	final, err := c.session.Replica.Append(t.Context(), s.Replica.Profile.Device, p.own.Entry, p.own.Body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -144,14 +144,14 @@ func (m interrupted) storeSome(t *testing.T, s *vault.Session, text string) (*co
 
 func (m interrupted) keepDraft(t *testing.T, s *vault.Session, p prepared) (ident.Signed, []byte) {
 	t.Helper()
-	signed, err := s.Replica.Sign(s.Replica.Profile.Device, p.entry, p.encoded)
+	signed, err := s.Replica.Sign(s.Replica.Profile.Device, p.own.Entry, p.own.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Replica.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: p.encoded}); err != nil {
+	if err := s.Replica.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: p.own.Body}); err != nil {
 		t.Fatal(err)
 	}
-	return signed, p.encoded
+	return signed, p.own.Body
 }
 
 // voteOfSome has the first n members vote for an entry.

@@ -1,12 +1,12 @@
 package backuprun
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -19,6 +19,7 @@ import (
 // was begun.
 type round struct {
 	roundSession
+	code   erasure.Code // the writer's, which a change of the charter does not reach
 	nonce  shardrpc.Nonce
 	found  []p2p.Node
 	nodes  map[ident.PublicKey]nodeOf
@@ -28,10 +29,8 @@ type round struct {
 
 // roundSession is what the round uses of a Session.
 type roundSession interface {
-	Vault() ident.CID
-	Device() ident.PublicKey
 	Charter() ledger.Charter
-	now() time.Time
+	judgeReceipt(ctx context.Context, holder ledger.NodeCertificate, signed ident.Signed, nonce shardrpc.Nonce, shards []object.Held) error
 }
 
 // nodeOf is what a commit has to know of a holder.
@@ -40,64 +39,51 @@ type nodeOf struct {
 	signed ident.Signed
 }
 
+// newRound begins a round with the code of the charter in force.
 func (s session) newRound(nodes []p2p.Node) (*round, error) {
+	return s.roundFor(s.Charter().Coded(), nodes)
+}
+
+func (s session) roundFor(code erasure.Code, nodes []p2p.Node) (*round, error) {
 	var nonce shardrpc.Nonce
 	if _, err := rand.Read(nonce[:]); err != nil {
 		return nil, err
 	}
-	return s.roundWith(nonce, nodes), nil
+	return s.roundWith(code, nonce, nodes), nil
 }
 
-func (s session) roundWith(nonce shardrpc.Nonce, nodes []p2p.Node) *round {
-	r := &round{roundSession: s, nonce: nonce, found: nodes, nodes: map[ident.PublicKey]nodeOf{}}
+func (s session) roundWith(code erasure.Code, nonce shardrpc.Nonce, nodes []p2p.Node) *round {
+	r := &round{roundSession: s, code: code, nonce: nonce, found: nodes, nodes: map[ident.PublicKey]nodeOf{}}
 	know := func(n p2p.Node) { r.nodes[n.Certificate.Node] = nodeOf{n.Certificate, n.Signed} }
 	for _, n := range nodes {
 		know(n)
 	}
-	r.placer = s.Holders.NewPlacer(r.nonce, nodes)
+	r.placer = s.Holders.NewPlacerFor(code, r.nonce, nodes)
 	s.Holders.AdmitLatecomers(r.placer, nodes, know)
 	r.next = object.Next{Nonce: r.nonce, Placer: r.placer, CheckReceipt: r.checkReceipt}
 	return r
 }
 
 // checkReceipt judges a holder's receipt as the members will.
-func (r *round) checkReceipt(node ident.PublicKey, signed ident.Signed, shards []object.Held) error {
+func (r *round) checkReceipt(ctx context.Context, node ident.PublicKey, signed ident.Signed, shards []object.Held) error {
 	n, ok := r.nodes[node]
 	if !ok {
 		return fmt.Errorf("receipt of node %s: no certificate", node.Short())
 	}
-	return r.checkReceiptOf(n, signed, shards)
+	return r.judgeReceipt(ctx, n.cert, signed, r.nonce, shards)
 }
 
-func (r *round) checkReceiptOf(n nodeOf, signed ident.Signed, shards []object.Held) error {
-	node := n.cert.Node
-	if err := n.cert.ValidAt(r.now().Add(certificateLeft)); err != nil { // it was valid when the round began
-		return err
-	}
-	v, err := ledger.VerifyReceipt(signed, n.cert.Vote, r.Vault())
+// judgeReceipt also accepts a charter that has come into force during the run. Submit then follows it.
+func (s session) judgeReceipt(ctx context.Context, holder ledger.NodeCertificate, signed ident.Signed, nonce shardrpc.Nonce, shards []object.Held) error {
+	charter, err := s.Replica.CheckReceipt(holder, signed, nonce, shards)
 	if err != nil {
 		return err
 	}
-	want := make([]ledger.ReceiptShard, len(shards))
-	for i, h := range shards {
-		want[i] = ledger.ReceiptShard{Segment: h.Segment, Index: int64(h.Index), Shard: h.Payload}
-	}
-	switch {
-	case v.Node != node || v.Device != r.Device() || v.Nonce != r.nonce || v.Charter != r.Charter().CID() || !slices.Equal(v.Shards, want):
-		return fmt.Errorf("receipt of node %s: %w: it does not match this commit", node.Short(), ledger.ErrMismatch)
-	case ledger.Time(v.Until).Before(r.now().Add(ledger.LeastLeft + timeToOffer)):
-		return fmt.Errorf("receipt of node %s: %w: it ends at %v", node.Short(), ledger.ErrReceipt, ledger.Time(v.Until).UTC())
-	case len(signed.Object) > receiptRoom*(1+len(shards)):
-		return fmt.Errorf("receipt of node %s: %w: %d bytes for %d shards", node.Short(), ledger.ErrTooLarge, len(signed.Object), len(shards))
+	if charter != s.Charter().CID() && !s.Replica.IsSuccessor(ctx, charter) {
+		return fmt.Errorf("receipt of node %s: %w: it names other rules", holder.Node.Short(), ledger.ErrMismatch)
 	}
 	return nil
 }
-
-const (
-	certificateLeft = time.Hour      // of a holder's certificate, for members to see the entry
-	timeToOffer     = 24 * time.Hour // what a receipt has to last longer than members ask for
-	receiptRoom     = 1 << 10        // bytes for each shard, and for the rest; most need a tenth
-)
 
 // body puts descriptors, holders and receipts together.
 func (r *round) body(done object.Commit, sealed []byte, refs ledger.Raw) (ledger.SnapshotBody, error) {
@@ -129,5 +115,5 @@ func (r *round) body(done object.Commit, sealed []byte, refs ledger.Raw) (ledger
 
 // law says who holds too much of what a commit has placed.
 func (r *round) law(segments [][]ident.PublicKey) []string {
-	return holders.Breaches(r.Charter().Coded(), r.placer.Candidates, segments)
+	return holders.Breaches(r.code, r.placer.Candidates, segments)
 }

@@ -120,17 +120,8 @@ func (s session) ownTrees(ctx context.Context, links []history.Link) openTrees {
 func (s session) findNodes(ctx context.Context) ([]p2p.Node, error) { return s.Holders.FindNodes(ctx) }
 func (s session) wasAway(ctx context.Context) bool                  { return s.Replica.Line.WasAway(ctx) }
 
-// signDraft signs an entry as this device, and keeps it for the next run in case this one ends before it is final.
-func (s session) signDraft(e ledger.Entry, body []byte) (ident.Signed, error) {
-	signed, err := s.Replica.Sign(s.Replica.Profile.Device, e, body)
-	if err != nil {
-		return signed, err
-	}
-	return signed, s.Replica.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: body})
-}
-
-func (s session) offerOwn(ctx context.Context, signed ident.Signed, body []byte) (replica.Final, error) {
-	return s.Replica.Offer(ctx, s.Replica.Profile.Device, signed, body)
+func (s session) submit(ctx context.Context, own *replica.Submission) (replica.Final, error) {
+	return s.Replica.Submit(ctx, own)
 }
 
 func (s session) rowsOf(nodes []ident.PublicKey, out func(shard int) bool) (rows []holdings.Row, proved int) {

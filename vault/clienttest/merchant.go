@@ -32,7 +32,7 @@ func EmptyMachine(t testing.TB, n *testnet.Network) *Merchant {
 
 // Options returns the machine's options, with warnings sent to the test's log.
 func (m *Merchant) Options() local.Options {
-	return local.Options{Warn: func(text string) { m.T.Log("warning:", text) }, Log: m.Log, Now: m.Now}
+	return local.Options{Warn: func(text string) { m.T.Log("warning:", text) }, Log: m.Log, Now: m.Now, FreezeWait: time.Second}
 }
 
 // Owner returns the owner's key.

@@ -31,7 +31,12 @@ type Placer struct {
 // away what he holds, has said that he will be away, has a certificate that has expired,
 // or runs a program that is too old for the vault, gets nothing more.
 func (s *Selector) NewPlacer(nonce [16]byte, nodes []p2p.Node) *Placer {
-	p := &Placer{code: s.Charter().Coded(), least: s.MinShards(), placed: map[int][]int{}, full: s.fullAmong(nodes)}
+	return s.NewPlacerFor(s.Charter().Coded(), nonce, nodes)
+}
+
+// NewPlacerFor is NewPlacer for the code of an earlier charter.
+func (s *Selector) NewPlacerFor(code erasure.Code, nonce [16]byte, nodes []p2p.Node) *Placer {
+	p := &Placer{code: code, least: s.MinShardsOf(code), placed: map[int][]int{}, full: s.fullAmong(nodes)}
 	p.seed = blake3.Sum256(append(s.Vault().Bytes(), nonce[:]...))
 	candidate := s.candidates()
 	for _, n := range nodes {

@@ -39,6 +39,8 @@ type Options struct {
 	// Grace is how long a node may show no sign of life, beyond the time that the others took, before the session
 	// goes on without it where it is not needed. 0 waits for every node up to the limits of each request.
 	Grace time.Duration
+	// FreezeWait is how long a writer waits for a change of the vault's rules that is under way; 0 is the default.
+	FreezeWait time.Duration
 	// SendOnce says when backups have members build rows instead of sending them.
 	SendOnce SendOnce
 	// Serves says that the session answers other programs' reads, perhaps for days. It leaves the local

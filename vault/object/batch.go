@@ -15,7 +15,7 @@ import (
 type Next struct {
 	Nonce        shardrpc.Nonce
 	Placer       Placer
-	CheckReceipt func(node ident.PublicKey, receipt ident.Signed, shards []Held) error
+	CheckReceipt func(ctx context.Context, node ident.PublicKey, receipt ident.Signed, shards []Held) error
 }
 
 // batch is what one commit will name: segments under one nonce, placed by one
@@ -37,7 +37,7 @@ type batch struct {
 
 func newBatch(n Next, c *claims) *batch {
 	if n.CheckReceipt == nil {
-		n.CheckReceipt = func(ident.PublicKey, ident.Signed, []Held) error { return nil }
+		n.CheckReceipt = func(context.Context, ident.PublicKey, ident.Signed, []Held) error { return nil }
 	}
 	return &batch{Next: n, targets: newTargets(n.Placer), claims: c, ready: make(chan struct{})}
 }

@@ -283,7 +283,7 @@ func (w *Writer) receipt(ctx context.Context, batch *batch, node ident.PublicKey
 	for strikes := 0; strikes < maxStrikes; strikes++ {
 		var r ident.Signed
 		if r, err = w.cfg.Holder(node).Receipt(ctx, batch.Nonce, refs); err == nil {
-			err = batch.CheckReceipt(node, r, shards)
+			err = batch.CheckReceipt(ctx, node, r, shards)
 		}
 		if err == nil {
 			return r, nil

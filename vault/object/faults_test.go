@@ -183,7 +183,7 @@ func TestRefusedReceipt(t *testing.T) {
 	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
 	var asked sync.Map
 	w := b.writer(func(c *WriterConfig) {
-		c.CheckReceipt = func(node ident.PublicKey, s ident.Signed, shards []Held) error {
+		c.CheckReceipt = func(_ context.Context, node ident.PublicKey, s ident.Signed, shards []Held) error {
 			asked.Store(node, len(shards))
 			if node == b.key(3) {
 				return errors.New("a bad signature")
@@ -360,7 +360,7 @@ func TestSeveralShardsOnOneNode(t *testing.T) {
 	b := newBed(t, erasure.Code{K: 2, N: 6}, 0)
 	w := b.writer(func(c *WriterConfig) {
 		c.Placer = twoEach{b}
-		c.CheckReceipt = func(_ ident.PublicKey, _ ident.Signed, shards []Held) error {
+		c.CheckReceipt = func(_ context.Context, _ ident.PublicKey, _ ident.Signed, shards []Held) error {
 			if len(shards) != 4 {
 				t.Errorf("a receipt over %d shards", len(shards))
 			}

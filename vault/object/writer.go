@@ -36,7 +36,7 @@ type WriterConfig struct {
 	Borrow func(id seal.ChunkID) (index.Place, bool)
 	// CheckReceipt judges a holder's receipt; a holder whose receipt is refused
 	// counts as one that holds nothing. Nil accepts all.
-	CheckReceipt func(node ident.PublicKey, receipt ident.Signed, shards []Held) error
+	CheckReceipt func(ctx context.Context, node ident.PublicKey, receipt ident.Signed, shards []Held) error
 	// Stored is told of each new chunk and its stored bytes, by many goroutines at
 	// once. It must not wait. May be nil.
 	Stored   func(bytes int)

@@ -27,20 +27,11 @@ func (f Final) OnAll() bool { return f.Acks == f.Members }
 // the body of a snapshot or a charter counts from the head: only another entry is made
 // again when one of an interrupted run comes first.
 func (rep *Replica) Append(ctx context.Context, key ident.PrivateKey, e ledger.Entry, body []byte) (Final, error) {
-	return rep.AppendWhile(ctx, key, e, body, func(error) bool { return false })
-}
-
-// AppendWhile is append that offers the same entry again while again says so of an error.
-func (rep *Replica) AppendWhile(ctx context.Context, key ident.PrivateKey, e ledger.Entry, body []byte, again func(error) bool) (Final, error) {
-	return rep.appendMade(ctx, key, e, func() ([]byte, error) { return body, nil }, again)
+	return rep.AppendMade(ctx, key, e, func() ([]byte, error) { return body, nil })
 }
 
 // AppendMade is Append for a body that depends on the charter: it is made each time the entry is.
 func (rep *Replica) AppendMade(ctx context.Context, key ident.PrivateKey, e ledger.Entry, makeBody func() ([]byte, error)) (Final, error) {
-	return rep.appendMade(ctx, key, e, makeBody, func(error) bool { return false })
-}
-
-func (rep *Replica) appendMade(ctx context.Context, key ident.PrivateKey, e ledger.Entry, makeBody func() ([]byte, error), again func(error) bool) (Final, error) {
 	for {
 		body, err := makeBody()
 		if err != nil {
@@ -54,9 +45,6 @@ func (rep *Replica) appendMade(ctx context.Context, key ident.PrivateKey, e ledg
 			return Final{}, fmt.Errorf("append entry: %w", err)
 		}
 		final, err := rep.Offer(ctx, key, signed, body)
-		for again(err) {
-			final, err = rep.Offer(ctx, key, signed, body)
-		}
 		switch {
 		case errors.Is(err, ErrGivenUp):
 			return Final{}, errors.Join(err, rep.DropDraft(key.Public()))
@@ -190,7 +178,10 @@ func (rep *Replica) ResumeLane(ctx context.Context, key ident.PrivateKey) error 
 // ResumeDraft finishes the draft of a key's lane, or gives it up. It reports whether there was one
 // that could still become final.
 func (rep *Replica) ResumeDraft(ctx context.Context, key ident.PrivateKey) (found bool, err error) {
-	d := rep.readDraft(key.Public())
+	d, err := rep.renewDraft(ctx, rep.readDraft(key.Public()))
+	if err != nil {
+		return false, err
+	}
 	e, ok := rep.pending(d.Entry, key.Public())
 	if !ok {
 		return false, rep.DropDraft(key.Public())
@@ -216,6 +207,16 @@ func (rep *Replica) resumeEntry(ctx context.Context, key ident.PrivateKey, e led
 	defer rep.Flush()
 	owners := e.Lane == rep.charter.Owner
 	_, err := rep.offer(ctx, key, l.Entry, l.Body, true)
+	if !owners && MeetsChange(err) {
+		changed, failed := rep.awaitCharter(ctx)
+		if failed != nil {
+			return fmt.Errorf("finish an interrupted run: %w", failed)
+		}
+		if changed {
+			_, err := rep.ResumeDraft(ctx, key)
+			return err
+		}
+	}
 	switch {
 	case errors.Is(err, ErrGivenUp) && owners:
 		rep.Warn("an interrupted change could not be finished, and is dropped: %v", err)

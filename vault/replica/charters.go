@@ -195,7 +195,9 @@ func (rep *Replica) sawInForce(ctx context.Context) bool {
 // its charters is void, and is taken out.
 func (rep *Replica) setChain(ctx context.Context, chain ledger.Chain) error {
 	known, before := rep.chain.Len(), rep.charter
+	rep.rules.Lock()
 	rep.chain, rep.charter = chain, chain.Current()
+	rep.rules.Unlock()
 	rep.offers = driver.Memory{}
 	if err := rep.meet(ctx, before); err != nil { // a full disk must not block a restore
 		rep.Warn("the addresses of new members could not be saved on this machine: %v", err)

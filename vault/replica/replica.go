@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -40,6 +41,7 @@ type Replica struct {
 	Index    *index.Index // replaced when it is damaged or an entry becomes void
 
 	vault       ident.CID
+	rules       sync.RWMutex // held to replace the next two, and by the methods that read them from other goroutines
 	chain       ledger.Chain
 	charter     ledger.Charter // in force, as far as this machine knows
 	missed      ledger.Entry   // of a successor that was proved and did not arrive
@@ -70,7 +72,18 @@ type Replica struct {
 }
 
 // Chain returns all charters that have been in force.
-func (rep *Replica) Chain() ledger.Chain { return rep.chain }
+func (rep *Replica) Chain() ledger.Chain {
+	rep.rules.RLock()
+	defer rep.rules.RUnlock()
+	return rep.chain
+}
+
+// Charter returns the charter in force.
+func (rep *Replica) Charter() ledger.Charter {
+	rep.rules.RLock()
+	defer rep.rules.RUnlock()
+	return rep.charter
+}
 
 // Heard returns the members' answers to the last Sync.
 func (rep *Replica) Heard() []poll.Answer[ledger.Heads] { return rep.heard }
@@ -82,7 +95,7 @@ func (rep *Replica) Council() poll.Council {
 
 // CharterNamed returns one of the charters that have been in force.
 func (rep *Replica) CharterNamed(id ident.CID) (ledger.Charter, bool) {
-	return rep.chain.At(id)
+	return rep.Chain().At(id)
 }
 
 // Member is one member's ledger as this device sees it.
@@ -90,18 +103,16 @@ func (rep *Replica) Member(m ledger.Member) *ledgerrpc.Member {
 	return rep.LedgerClient.Member(m.Node, rep.Profile.Grant)
 }
 
-// Vault returns the vault's ID; Name what this machine calls it; Charter its
-// constitution, as it is in force; Created when the first one was made; Rights what this device
-// may do.
+// Vault returns the vault's ID; Name what this machine calls it; Created when its first charter was made; Device this
+// machine's lane.
 func (rep *Replica) Vault() ident.CID        { return rep.vault }
 func (rep *Replica) Name() string            { return rep.Profile.Name }
-func (rep *Replica) Charter() ledger.Charter { return rep.charter }
 func (rep *Replica) Created() time.Time      { return ledger.Time(rep.chain.First().Created) }
 func (rep *Replica) Device() ident.PublicKey { return rep.Profile.Device.Public() }
 
 // Rights returns what the device's own grant says.
 func (rep *Replica) Rights() ledger.Rights {
-	g, err := ledger.VerifyGrant(rep.Profile.Grant, rep.charter.Owner, rep.vault)
+	g, err := ledger.VerifyGrant(rep.Profile.Grant, rep.Charter().Owner, rep.vault)
 	if err != nil {
 		return ""
 	}
@@ -109,7 +120,7 @@ func (rep *Replica) Rights() ledger.Rights {
 }
 
 func (rep *Replica) credential() shardrpc.Credential {
-	c := shardrpc.Shown(rep.chain.Charters())
+	c := shardrpc.Shown(rep.Chain().Charters())
 	c.Grant = rep.Profile.Grant
 	return c
 }
