@@ -158,7 +158,7 @@ func (b Behind) marginText() string {
 	case b.Answers == 0:
 		return "none of its nodes answers"
 	case b.DataGoneAfter == 0:
-		return "too few operators are left to read all of its data"
+		return "not all of its data can be read"
 	case b.DataGoneAfter == 1:
 		return "its data is gone after 1 more loss"
 	}

@@ -31,7 +31,7 @@ func (f Facts) ofMargin() []concern.Concern {
 	if !f.Margin.Level.NeedsPerson() || isOldVault || hasOwnAlarm {
 		return nil
 	}
-	c := warning(MarginLow, "", "the margin of vault "+f.Name+" is reduced: "+f.Margin.Margin.String(), NextForGuardian(f.Margin))
+	c := warning(MarginLow, "", "the margin of vault "+f.Name+" is reduced: "+f.Margin.String(), NextForGuardian(f.Margin))
 	if f.Margin.Level == margin.Critical {
 		c.Severity = concern.Critical
 	}

@@ -86,6 +86,7 @@ func (n *Node) adminHandler(g prometheus.Gatherer) http.Handler {
 	mux.HandleFunc("GET /status", n.serveStatus)
 	mux.HandleFunc("GET "+holdingsPath, n.serveHoldings)
 	mux.HandleFunc("GET "+fixedSeatsPath, n.serveFixedSeats)
+	mux.HandleFunc("GET "+outlookPath, atLeisure(n.serveOutlook))
 	mux.HandleFunc("POST "+scrubPath, withKey(n.admin.key, n.serveScrub))
 	mux.HandleFunc("POST "+volumesPath, withKey(n.admin.key, n.serveVolumes))
 	mux.HandleFunc("POST "+usagePath, withKey(n.admin.key, n.serveUsage))

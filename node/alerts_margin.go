@@ -47,7 +47,7 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	}
 	slices.SortStableFunc(vaults, byMargin)
 	worst := vaults[0].losses
-	one := Alert{Severity: Warning, Category: categoryMargin, Text: "vault " + vaults[0].Vault + ": " + worst.Margin.String()}
+	one := Alert{Severity: Warning, Category: categoryMargin, Text: "vault " + vaults[0].Vault + ": " + worst.Report.String()}
 	if worst.Level == margin.Critical {
 		one.Severity = Critical
 	}

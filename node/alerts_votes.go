@@ -70,7 +70,7 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 		one.Hint = "tell the vaults' owners: " + renew + ". holdfast node status --json --dir DIR marks these vaults with \"voters\""
 	}
 	if worst.Report != nil && worst.LacksQuorum() {
-		one.Hint = "too few operators answer for new vote keys; tell the vault's owner to run holdfast status"
+		one.Hint = "the vault lacks a quorum for new vote keys; tell the vault's owner to run holdfast status"
 	}
 	if name == thisNode {
 		one.Hint = unlessSuperseded(vaults) + one.Hint

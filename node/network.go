@@ -24,7 +24,7 @@ func (n *Node) openNetwork() {
 	if !participants.Closed(n.dir) {
 		return
 	}
-	n.keeper = participants.Open(participants.Config{Dir: n.dir, Speaker: n.speaker(), About: n.about, Changes: &n.changes, Now: n.now, Log: n.log})
+	n.keeper = participants.Open(participants.Config{Dir: n.dir, Speaker: n.speaker(), About: n.about, Backups: n.judgedBackups, Changes: &n.changes, Now: n.now, Log: n.log})
 	n.policy.Follow(n.keeper)
 	n.backups = backupwatch.Open(n.dir)
 }
@@ -70,6 +70,14 @@ func (n *Node) ofParticipants() []Alert {
 	return []Alert{alert}
 }
 
+// listOfParticipants returns nil in an open network, and while the list is lost.
+func (n *Node) listOfParticipants() *network.List {
+	if n.keeper == nil {
+		return nil
+	}
+	return n.keeper.List()
+}
+
 func (n *Node) speaker() network.Speaker {
 	return network.Speaker{Operator: n.keys.Cert.Operator, Node: n.keys.Node}
 }
@@ -86,6 +94,11 @@ func (n *Node) about(ctx context.Context) networkrpc.About {
 		return nil
 	})
 	a.Vaults, a.Shut = n.countShut(ctx)
+	for node, until := range n.absences(ctx) {
+		if len(a.Absent) < networkrpc.MaxAbsent {
+			a.Absent = append(a.Absent, networkrpc.Absence{Node: node, Until: ledger.Millis(until)})
+		}
+	}
 	return a
 }
 

@@ -38,6 +38,6 @@ func (n *Node) participantsForPage() func(context.Context) networkPart {
 			defer cancel()
 			reports, asked = n.keeper.Survey(ctx), time.Now()
 		}
-		return networkPart{census.Of(l, n.keys.Cert.Operator, reports), l.Majority()}
+		return networkPart{census.Of(l, n.keys.Cert.Operator, reports, n.now()), l.Majority()}
 	}
 }

@@ -271,6 +271,9 @@ func partiesOf(list, other []visit.Party, absent, namesake phrase) (all []phrase
 		} else if seats.IsName(p.Name) {
 			name = say("store_part", "name", p.Name, "number", strings.TrimLeftFunc(p.Name, func(r rune) bool { return !unicode.IsDigit(r) }))
 		}
+		if p.InvitedBy != "" {
+			name = say("party_invited", "name", name, "inviter", p.InvitedBy)
+		}
 		switch {
 		case slices.Contains(other, p):
 		case slices.ContainsFunc(other, func(o visit.Party) bool { return o.Key == p.Key }):

@@ -79,6 +79,9 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 	s.network.renewFor(r)
 	view := s.nodeView(patience)
 	view.Network, view.Actions = s.participants(), []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
+	if view.Status != nil && view.Status.Backups.HasElsewhere() && view.Network.backups != nil {
+		view.Backups = participantVaults(view.Network.backups)
+	}
 	if view.Status != nil && view.Status.Drain != nil {
 		p := s.leavingProgress()
 		p.Drain = *view.Status.Drain

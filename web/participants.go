@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/app/site"
+	"holdfast/node"
 	"holdfast/node/backupwatch"
 	"holdfast/p2p/network/pass"
 )
@@ -16,6 +17,8 @@ type participantsView struct {
 	Name   string
 	View   site.View // without rows in an open network
 	Unread string    // in English
+
+	backups *backupwatch.Report // with what other members say; nil unless the node has told that
 }
 
 func (s *Server) participants() participantsView {
@@ -64,5 +67,10 @@ func (c Config) lookAtNetwork(ctx context.Context) (participantsView, error) {
 	case err != nil:
 		return participantsView{}, err
 	}
-	return participantsView{Name: v.List.Name(), View: v}, nil
+	view := participantsView{Name: v.List.Name(), View: v}
+	if v.HasNode {
+		outlook, _ := node.AskOutlook(ctx, c.NodeDir) // the node's status has the rest, and says why it does not answer
+		view.backups = outlook.Backups
+	}
+	return view, nil
 }

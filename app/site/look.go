@@ -68,7 +68,7 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 	case k.List == nil:
 		return v, fmt.Errorf("network %s is %w, and this machine's list of participants is lost", k.Name, p2p.ErrUnreachable)
 	}
-	v.List, v.Rows = k.List, census.Of(k.List, v.Self, reports)
+	v.List, v.Rows = k.List, census.Of(k.List, v.Self, reports, time.Now())
 	return v, nil
 }
 

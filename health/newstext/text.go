@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/store/seats"
 	"holdfast/vault/deletion/requests"
@@ -217,6 +218,9 @@ func Wanted(k requests.Case, ch ledger.Charter) []string {
 		return nil
 	}
 	all := changes(ch, next)
+	for _, n := range k.Newcomers {
+		all = append(all, newcomerText(n))
+	}
 	if len(k.Unapproved) > 0 {
 		lack := "that no guardian approved"
 		if ch.GuardedMembers { // guardians may have approved them
@@ -225,4 +229,15 @@ func Wanted(k requests.Case, ch ledger.Charter) []string {
 		all = append(all, "approval also accepts earlier changes "+lack+", and allows as many again: "+strings.Join(k.Unapproved, ", "))
 	}
 	return all
+}
+
+func newcomerText(n requests.Newcomer) string {
+	who := "the new operator " + n.Key.Short()
+	switch {
+	case n.Name == "":
+		return who + " is not known in the network"
+	case !n.Listed:
+		return who + " calls itself " + visible.Name(n.Name)
+	}
+	return who + " is " + visible.Name(n.Name) + prose.Mark(n.InvitedBy != "", " and was invited by "+visible.Text(n.InvitedBy))
 }

@@ -275,6 +275,19 @@ func (b *Board) Announced(node ident.PublicKey, state ledger.HolderState, until 
 	r.Away, r.Left, r.Draining = away, left, draining
 }
 
+// Absences returns until when holders have announced that they are away. Some of the times may have passed.
+func (b *Board) Absences() map[ident.PublicKey]time.Time {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	all := map[ident.PublicKey]time.Time{}
+	for node, r := range b.nodes {
+		if r.Away > 0 {
+			all[node] = moment(r.Away)
+		}
+	}
+	return all
+}
+
 // MaxAway is how long a holder may be away in advance.
 const MaxAway = 7 * 24 * time.Hour
 

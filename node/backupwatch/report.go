@@ -46,6 +46,7 @@ type Participant struct {
 	State       State     `json:"state"`                // on_time, missed, silent, unknown, none, elsewhere or removed
 	LastBackup  time.Time `json:"last_backup,omitzero"` // or commit, in any of its vaults
 	Every       float64   `json:"every,omitempty"`      // its usual interval, in seconds; absent without a backup
+	ByOthers    bool      `json:"by_others,omitempty"`  // this node is no member, and shows what the members say
 	Vaults      []Vault   `json:"vaults,omitempty"`     // the one with the newest backup first
 }
 

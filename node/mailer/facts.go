@@ -19,8 +19,9 @@ const eventsInLetter = 2 * ledger.MaxOpen
 // event is a request at a stage, with what it means.
 type event struct {
 	member.Concern
-	stage  stage
-	device string // that has asked; empty for the owner
+	stage     stage
+	device    string // that has asked; empty for the owner
+	newcomers []newcomer
 	effect
 }
 
@@ -117,6 +118,7 @@ func (m *Mailer) events(ctx context.Context, n notice) (all []event) {
 		if unread == nil && len(r.Targets) > 0 {
 			e.effect = effectOf(r, backups, named)
 		}
+		e.newcomers = m.newcomers(n.charter, k.Next)
 		all = append(all, e)
 	}
 	slices.SortStableFunc(all, func(a, b event) int {

@@ -166,6 +166,9 @@ func (w words) changes(n notice, e event) (lines []string) {
 	add(out+in > 0, "guardians", values{"out": out, "in": in})
 	out, in = differ(old.Members, next.Members, func(a, b ledger.Member) bool { return a.Operator == b.Operator })
 	add(out+in > 0, "members", values{"out": out, "in": in})
+	for _, one := range e.newcomers {
+		add(true, "newcomer", values{"name": inert(one.name), "inviter": inert(one.inviter)})
+	}
 	return append(lines, w.say("other-rules", nil))
 }
 

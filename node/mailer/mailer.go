@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/notify"
 	"holdfast/ledger/member"
 	"holdfast/p2p/mailrpc"
+	"holdfast/p2p/network"
 	"holdfast/placement/margin"
 )
 
@@ -32,6 +33,8 @@ type Config struct {
 	Source  func(peer ident.PublicKey) string // the subnet that a peer is connected from
 	// Evictions returns the notices that stand for a vault. It may be nil.
 	Evictions func(vault ident.CID) []Eviction
+	// Participants returns the list of a closed network, or nil. It may be nil itself.
+	Participants func() *network.List
 	// Margin returns what this node has found of a vault. Without it no letter is about a margin.
 	Margin func(ctx context.Context, vault ident.CID) (margin.Report, error)
 	Send   func(ctx context.Context, to string, l notify.Letter) error

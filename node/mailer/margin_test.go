@@ -25,7 +25,7 @@ func TestGuardiansHearOfTheMargin(t *testing.T) {
 	o.wantNone(29 * day)
 	o.wantOne(day, "is in danger")
 	find(0, 2, margin.Critical, margin.Move)
-	o.wantOne(day, "Too few operators are left for backups", "started again", "holdfast vault move")
+	o.wantOne(day, "No backup is possible without", "started again", "holdfast vault move")
 	find(2, 4, margin.Whole, "")
 	o.wantNone(day)
 	find(1, 3, margin.Critical, margin.Follow)

@@ -23,6 +23,7 @@ type Config struct {
 	Dir     string // the node's folder, which the caller has locked
 	Speaker network.Speaker
 	About   func(ctx context.Context) networkrpc.About
+	Backups func(ctx context.Context) []networkrpc.Backups
 	Changes *bg.Changes // is told of a new list; may be nil
 	Now     func() time.Time
 	Log     *slog.Logger
@@ -147,6 +148,9 @@ func (k *Keeper) Claim(claim ident.Signed) error {
 
 // About implements networkrpc.Backend.
 func (k *Keeper) About(ctx context.Context) networkrpc.About { return k.config.About(ctx) }
+
+// Backups implements networkrpc.Backend.
+func (k *Keeper) Backups(ctx context.Context) []networkrpc.Backups { return k.config.Backups(ctx) }
 
 // Vote votes for the removal of the participant that ref names, or withdraws the vote, and returns
 // that participant's key.

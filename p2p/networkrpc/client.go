@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/invitation"
@@ -114,4 +115,20 @@ func (c Client) About(ctx context.Context, node ident.PublicKey) (About, error) 
 		return About{}, fmt.Errorf("%w: what it says of itself is out of bounds", rpc.ErrProtocol)
 	}
 	return a.About, err
+}
+
+// Backups asks a node how it judges the participants' backups. Only an operator's node gets an answer.
+func (c Client) Backups(ctx context.Context, node ident.PublicKey) ([]Backups, error) {
+	_, part, err := c.ask(ctx, node, request{Verb: verbBackups})
+	if err != nil {
+		return nil, err
+	}
+	var said backupsPart
+	if err := wire.Decode(part, &said); err != nil {
+		return nil, fmt.Errorf("%w: %w", rpc.ErrProtocol, err)
+	}
+	if len(said.Participants) > MaxBackups {
+		return nil, fmt.Errorf("%w: it reports on %d participants", rpc.ErrProtocol, len(said.Participants))
+	}
+	return said.Participants, nil
 }

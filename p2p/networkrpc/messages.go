@@ -12,17 +12,20 @@ import (
 const Protocol = "network/1"
 
 const (
-	verbList   = "list"
-	verbAdd    = "add"
-	verbRedeem = "redeem"
-	verbClaim  = "claim"
-	verbAbout  = "about"
+	verbList    = "list"
+	verbAdd     = "add"
+	verbRedeem  = "redeem"
+	verbClaim   = "claim"
+	verbAbout   = "about"
+	verbBackups = "backups"
 )
 
 const (
-	maxAdd   = 1 << 20 // bytes of one request's records
-	maxAddrs = 16      // of other nodes, in the answer to a redemption
-	maxText  = 256     // bytes of an address, or of a text in About
+	maxAdd     = 1 << 20 // bytes of one request's records
+	maxAddrs   = 16      // of other nodes, in the answer to a redemption
+	MaxAbsent  = 64      // nodes in About
+	MaxBackups = 1024    // participants in one answer
+	maxText    = 256     // bytes of an address, or of a text in About
 )
 
 // Refusals besides those of the packages network and invitation.
@@ -63,6 +66,10 @@ type answer struct {
 	About  About    `cbor:"node,omitzero"`
 }
 
+type backupsPart struct {
+	Participants []Backups `cbor:"participants,omitempty"`
+}
+
 // About is what a node says of itself.
 type About struct {
 	Version string `cbor:"version"` // of its program
@@ -74,8 +81,30 @@ type About struct {
 	Through string `cbor:"through,omitempty"` // the operators of its relays, in words
 	Vaults  uint64 `cbor:"vaults,omitempty"`  // in which it votes
 	Shut    uint64 `cbor:"shut,omitempty"`    // those of them that can admit no further operator
+
+	Absent []Absence `cbor:"absent,omitempty"` // of itself, and of the others as far as it has heard
+}
+
+// Absence is a node's announcement that it may be down until a time.
+type Absence struct {
+	Node  ident.PublicKey `cbor:"node"`
+	Until int64           `cbor:"until"` // ms
+}
+
+// Backups is how a member judges the backups of one participant.
+type Backups struct {
+	Participant ident.PublicKey `cbor:"participant"`
+	State       string          `cbor:"state"`           // of node/backupwatch
+	Last        int64           `cbor:"last,omitempty"`  // ms, of the newest
+	Every       int64           `cbor:"every,omitempty"` // ms, the usual interval
+
+	Vault     ident.CID `cbor:"vault,omitzero"`  // with the newest backup
+	Level     string    `cbor:"level,omitempty"` // of that vault's margin; empty if it is not known
+	StopAfter uint16    `cbor:"stop,omitempty"`  // losses
+	GoneAfter uint16    `cbor:"gone,omitempty"`
 }
 
 func (a About) valid() bool {
-	return len(a.Version) <= maxText && len(a.Reach) <= maxText && len(a.Through) <= maxText && a.Offered >= 0 && a.Used >= 0 && a.Shut <= a.Vaults
+	isShort := max(len(a.Version), len(a.Reach), len(a.Through)) <= maxText && len(a.Absent) <= MaxAbsent
+	return isShort && a.Offered >= 0 && a.Used >= 0 && a.Shut <= a.Vaults
 }

@@ -22,6 +22,8 @@ type Backend interface {
 	// Redeem returns once the admission is on disk, with addresses of other nodes.
 	Redeem(secret invitation.Secret, request ident.Signed) (addrs []string, err error)
 	About(ctx context.Context) About
+	// Backups returns at most MaxBackups.
+	Backups(ctx context.Context) []Backups
 }
 
 // Serve answers all peers, with or without a hello: a joiner is not admitted yet, and a machine
@@ -61,12 +63,29 @@ func (s server) answer(ctx context.Context, x *rpc.Exchange, frame []byte) error
 	case r.Network.Defined() && r.Network != l.ID():
 		return network.ErrForeign
 	}
+	if r.Verb == verbBackups {
+		return s.answerBackups(ctx, x)
+	}
 	a, list, err := s.perform(r, parts)
 	if err != nil {
 		return err
 	}
 	a.Parts = rpc.Lengths(list)
 	return x.Answer(a, list...) // all answers share the list's bytes
+}
+
+// answerBackups tells when shops are closed, so it answers neither merchants nor strangers.
+//
+// SPEC: A node answers `backups` only to the nodes of operators that are not removed (13).
+func (s server) answerBackups(ctx context.Context, x *rpc.Exchange) error {
+	if p, known := s.List().OfNode(x.Peer()); !known || p.State == network.Removed {
+		return network.ErrStranger
+	}
+	part, err := wire.Encode(backupsPart{s.Backups(ctx)})
+	if err != nil {
+		return err
+	}
+	return x.Answer(answer{Parts: rpc.Lengths([][]byte{part})}, part)
 }
 
 func (s server) perform(r request, parts [][]byte) (a answer, list [][]byte, err error) {

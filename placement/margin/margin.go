@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/prose"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/store/seats"
@@ -18,11 +19,15 @@ type Margin struct {
 }
 
 // String returns both numbers as a sentence without a full stop.
-func (m Margin) String() string {
-	const noBackups, noData = "too few operators are left for backups", "too few operators are left to read all data"
+func (m Margin) String() string { return m.without("") }
+
+// without is String with the names of the members that are missing, if they are known.
+func (m Margin) without(missing string) string {
+	noBackups := "no backup is possible" + prose.Mark(missing != "", " without "+missing)
+	const noData = "not all data can be read"
 	switch backups := "backups stop after " + moreLosses(m.BackupsStopAfter); {
 	case m == Margin{}:
-		return noBackups + ", or to read all data"
+		return noBackups + ", and " + noData
 	case m.BackupsStopAfter == 0:
 		return noBackups + ", and the data is gone after " + moreLosses(m.DataGoneAfter)
 	case m.DataGoneAfter == 0:

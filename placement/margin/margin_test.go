@@ -123,9 +123,9 @@ func TestWords(t *testing.T) {
 	t.Parallel()
 	for m, want := range map[Margin]string{
 		{1, 3}: "backups stop after 1 more loss, and the data is gone after 3",
-		{0, 2}: "too few operators are left for backups, and the data is gone after 2 more losses",
-		{2, 0}: "backups stop after 2 more losses, and too few operators are left to read all data",
-		{0, 0}: "too few operators are left for backups, or to read all data",
+		{0, 2}: "no backup is possible, and the data is gone after 2 more losses",
+		{2, 0}: "backups stop after 2 more losses, and not all data can be read",
+		{0, 0}: "no backup is possible, and not all data can be read",
 	} {
 		if m.String() != want {
 			t.Errorf("%q, not %q", m, want)

@@ -3,6 +3,9 @@ package margin
 import (
 	"slices"
 
+	"holdfast/internal/ident"
+	"holdfast/internal/prose"
+	"holdfast/internal/visible"
 	"holdfast/store/seats"
 )
 
@@ -52,7 +55,12 @@ type Report struct {
 	Margin
 	Level Level `json:"margin_level"` // whole, reduced or critical
 	Mend  Mend  `json:"-"`
+
+	Missing string `json:"missing_members,omitempty"` // their names, in words, if no backup is possible
 }
+
+// String is Margin.String, and names the members without whom no backup is possible.
+func (r Report) String() string { return r.without(r.Missing) }
 
 // LacksQuorum reports whether no change of the vault can pass before some nodes return.
 func (r Report) LacksQuorum() bool { return r.Mend == Await || r.Mend == Move }
@@ -69,6 +77,9 @@ type Findings struct {
 // SPEC: A number that has been reduced for longer than the grace is a warning.
 func (v Vault) Judge(f Findings) Report {
 	r := Report{Margin: v.After(f.Now), Level: Whole}
+	if r.BackupsStopAfter == 0 && !v.IsOneStore() {
+		r.Missing = v.namesOf(f.Now.Nodes())
+	}
 	if v.awaitsAnswers(f.Now) {
 		r.Mend = Await
 	}
@@ -87,6 +98,18 @@ func (v Vault) Judge(f Findings) Report {
 		}
 	}
 	return r
+}
+
+// namesOf lists the members among some nodes.
+func (v Vault) namesOf(nodes []ident.PublicKey) string {
+	var names []string
+	for _, m := range v.Charter.Members {
+		if slices.Contains(nodes, m.Node) {
+			names = append(names, visible.Name(m.Name))
+		}
+	}
+	slices.Sort(names)
+	return prose.Some(names)
 }
 
 func levelOf(left, whole int) Level {

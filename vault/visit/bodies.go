@@ -162,6 +162,7 @@ func (v *Visit) named(ctx context.Context, cases []requests.Case) []requests.Cas
 		if k.Asker == "" && k.Request.By != v.council.InForce.Owner {
 			cases[i].Asker = v.deviceBook(ctx).names[k.Request.By]
 		}
+		cases[i].Newcomers = v.newcomersOf(ctx, k)
 	}
 	return cases
 }

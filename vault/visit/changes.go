@@ -68,10 +68,12 @@ type Value struct {
 
 // Party is a guardian or an operator. The owner chooses the names, so only the keys tell them apart.
 type Party struct {
-	Name string // empty for a holder
+	Name string // empty for a holder, unless it is a requests.Newcomer
 	Key  ident.PublicKey
 	Node ident.PublicKey // of a member
 	Zone string          // of a member
+
+	InvitedBy string // of a requests.Newcomer
 }
 
 // Changes lists the rules that differ between two charters. Each charter also has new vote keys.
@@ -105,7 +107,7 @@ func settingsOf(c ledger.Charter) []Change {
 		guardians = append(guardians, Party{Name: g.Name, Key: g.Key})
 	}
 	for _, m := range c.Members {
-		members = append(members, Party{m.Name, m.Operator, m.Node, m.Zone})
+		members = append(members, Party{Name: m.Name, Key: m.Operator, Node: m.Node, Zone: m.Zone})
 	}
 	for _, key := range c.Admitted {
 		if _, member := c.Member(key); !member {

@@ -113,7 +113,7 @@ func (v *Visit) Facts(ctx context.Context, asked ...requests.Case) []Facts {
 	out, deletes := make([]Facts, len(asked)), false
 	for i, k := range asked {
 		if next, ok := k.Successor(v.Charter()); ok {
-			out[i].Changes = Changes(v.Charter(), next)
+			out[i].Changes = withNewcomers(Changes(v.Charter(), next), k.Newcomers)
 		}
 		deletes = deletes || len(k.Request.Targets) > 0
 	}

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/network"
 	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
@@ -31,10 +32,11 @@ type Visit struct {
 	warn     func(string)
 	outdated bool // the chain lacks a charter
 
-	bodies  func(ledger.Member) bodyReader // nil without ReadAs
-	devices *deviceBook                    // nil until it is needed
-	mail    MailState
-	cache   string // a folder; empty without UseCache
+	bodies       func(ledger.Member) bodyReader // nil without ReadAs
+	devices      *deviceBook                    // nil until it is needed
+	mail         MailState
+	participants *network.List // nil until it is needed, and in an open network
+	cache        string        // a folder; empty without UseCache
 }
 
 // Open joins the network and finds the vault's members. The caller closes it.
@@ -55,7 +57,7 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 		InForce: chain.Current(), Chain: chain, Now: now, Warn: l.Options.WithDefaults().Warn,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
-	}, chain, releases.New(""), place, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}, ""}, nil
+	}, chain, releases.New(""), place, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}, nil, ""}, nil
 }
 
 // Place says where the vault is found: what a guardian keeps beside the key.

@@ -14,6 +14,8 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
+	"holdfast/p2p/denial"
+	"holdfast/p2p/network/pass"
 	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -64,8 +66,23 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		w.Ways = []messages.Way{{Name: "rescue", Text: "The seats on a new disk need their votes.", Steps: []messages.WayStep{{Command: w.ordered.String()}}}}
 		return w, true
 	}
-	w.Ways = []messages.Way{wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
+	w.Ways = []messages.Way{wayByNewVault(s, max(v.Able+len(v.Lost), listedBeside(s, len(w.silent)))), wayByRescue(s, v.Able, len(w.silent) > 0)}
 	return w, true
+}
+
+// listedBeside counts the operators of a closed network, without some silent ones. A new vault may use those that this
+// one has not admitted.
+func listedBeside(s *vault.Session, silent int) (count int) {
+	n, err := pass.Open(s.Replica.Home.Dir)
+	if err != nil || n.List == nil || n.Name != s.Replica.Charter().Network {
+		return 0
+	}
+	for _, p := range n.List.Participants() {
+		if p.Votes() {
+			count++
+		}
+	}
+	return count - silent
 }
 
 // wayByNewVault names the flag that a vault on the remaining operators alone would need.
@@ -175,7 +192,7 @@ func (w waysOn) Write(printf func(format string, args ...any)) {
 	} else if len(w.silent) > 0 {
 		paragraph("", "If "+w.gone()+", these are the ways on:")
 	} else {
-		paragraph("", "Too few operators have their votes for a backup. The ways on:")
+		paragraph("", "Too few members of the vault have their votes for a backup. The ways on:")
 	}
 	for _, one := range w.Ways {
 		paragraph("  ", one.Text)
@@ -226,5 +243,26 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 	if errors.Is(err, ledger.ErrFrozen) && s.Replica.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
 		e.Hint = "stored data can be restored"
 	}
+	if v := s.Replica.Voters(); v.LacksAnswers() && w.awaitsOperators() && !denial.In(err) {
+		err = stoppedError{err, v, w.silent}
+		e.Hint = "nothing was acknowledged; try again when they are back"
+	}
 	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Plan{{Text: e.Hint}}, w.Plan()...)...)
 }
+
+func (w waysOn) awaitsOperators() bool {
+	return len(w.silent) > 0 && !w.store.Alone && !w.store.Elsewhere
+}
+
+// stoppedError names the silent members, in place of the network's words for each failed connection.
+type stoppedError struct {
+	cause  error
+	voters replica.Voters
+	silent []string
+}
+
+func (e stoppedError) Error() string {
+	return fmt.Sprintf("the vault has stopped: it needs %d of its %d members, and gets no answer from %s", e.voters.Quorum, e.voters.Members, prose.Some(e.silent))
+}
+
+func (e stoppedError) Unwrap() error { return e.cause }

@@ -288,15 +288,16 @@ func partiesText(list, other []visit.Party) string {
 	}
 	var all []string
 	for _, p := range list {
+		invited := prose.Mark(p.InvitedBy != "", ", invited by "+visible.Text(p.InvitedBy))
 		switch name := visible.Name(p.Name); {
 		case p.Name == "":
 			all = append(all, p.Key.Short())
 		case same[p]:
 			all = append(all, name)
 		case p.Node.IsZero():
-			all = append(all, fmt.Sprintf("%s (key %s)", name, p.Key))
+			all = append(all, fmt.Sprintf("%s (key %s%s)", name, p.Key, invited))
 		default:
-			all = append(all, fmt.Sprintf("%s (operator %s, node %s, zone %q)", name, p.Key.Short(), p.Node.Short(), p.Zone))
+			all = append(all, fmt.Sprintf("%s (operator %s, node %s, zone %q%s)", name, p.Key.Short(), p.Node.Short(), p.Zone, invited))
 		}
 	}
 	return cmp.Or(strings.Join(all, ", "), "none")

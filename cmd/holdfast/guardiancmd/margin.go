@@ -26,8 +26,8 @@ func tellMargin(a *cli.App, name string, ch ledger.Charter, r margin.Report) {
 	case a.JSON:
 		a.Emit(marginMessage{ch.ID().String(), name, r})
 	case r.Level.NeedsPerson():
-		a.Warn("the margin%s is reduced: %s; %s", of, r.Margin, health.NextForGuardian(r))
+		a.Warn("the margin%s is reduced: %s; %s", of, r, health.NextForGuardian(r))
 	case !margin.Vault{Charter: ch}.IsOneStore():
-		a.Say("margin%s: %s", of, r.Margin)
+		a.Say("margin%s: %s", of, r)
 	}
 }

@@ -2,6 +2,7 @@ package networkcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"holdfast/p2p/denial"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
+	"holdfast/p2p/network/pass"
 )
 
 const hintOwnNode = "your own node cannot be reached; on its machine, run: holdfast node doctor"
@@ -34,8 +36,10 @@ func networkStatus(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "status", Short: "show the participants, whether their nodes can be reached, and their newest backups", Args: cli.Exactly(0),
 		Long: "Asks all nodes, and works without this machine's own. Reach, version and space are each node's own\n" +
-			"word. The backups are those that this machine's node has seen. The command exits with 20 if no node\n" +
-			"answers, and then shows the list that it saw last.",
+			"word. The backups are those that this machine's node has seen, or has heard of from the members. An\n" +
+			"absence that was announced needs no attention. The command exits with 20 if no node answers, and\n" +
+			"then shows the list that it saw last. An open network has no list, so there the command shows the\n" +
+			"nodes that share a vault with this machine, and some others.",
 		Example: "  holdfast network status\n  holdfast network status --exit-code",
 		RunE:    func(c *cobra.Command, _ []string) error { return s.run(c.Context()) },
 	}
@@ -84,6 +88,9 @@ func (s *statusCommand) run(ctx context.Context) error {
 		return exit.Usagef("--timeout must be longer than 0")
 	}
 	l, err := s.look(ctx)
+	if errors.Is(err, pass.ErrNone) {
+		return s.runOpen(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -92,7 +99,7 @@ func (s *statusCommand) run(ctx context.Context) error {
 	} else {
 		printVerdict(s.App, l.List.Name(), l.verdict)
 		printParticipants(s.App, l.Rows, l.List.Majority(), s.verbose)
-		printBackups(s.App, l.backups, len(censusOf(l.Rows).unreachable) > 0)
+		printBackups(s.App, l.backups, censusOf(l.Rows).reachable() < censusOf(l.Rows).operators)
 	}
 	sayUnclaimed(s.App, l.List, l.Self)
 	if len(l.Bootstrap) == 0 {
@@ -103,11 +110,16 @@ func (s *statusCommand) run(ctx context.Context) error {
 	if l.Entrance != "" {
 		s.Say("%s; %s", health.EntranceText(l.Entrance), health.HintHostName)
 	}
-	if worst := l.verdict[0]; s.exitCode && worst.NeedsPerson {
+	return s.conclude(l.verdict)
+}
+
+// conclude prints the next steps, or fails with the first if the exit code is asked for.
+func (s *statusCommand) conclude(verdict []backupwatch.Finding) error {
+	if worst := verdict[0]; s.exitCode && worst.NeedsPerson {
 		return exit.WithHint(fmt.Errorf("the network needs attention: %s", worst.Text), exit.Attention, worst.Next)
 	}
 	said := ""
-	for _, f := range l.verdict {
+	for _, f := range verdict {
 		if f.Next != "" && f.Next != said {
 			s.Say("%s", f.Next)
 			said = f.Next
@@ -121,7 +133,10 @@ type headcount struct {
 	operators, merchants int
 	unreachable          []string
 	refused              denial.List // those of unreachable that answer and refuse
+	away                 []string    // for each operator that is silent as announced, that in words; they are not in unreachable
 }
+
+func (c headcount) reachable() int { return c.operators - len(c.unreachable) - len(c.away) }
 
 func censusOf(rows []census.Row) (c headcount) {
 	for _, r := range rows {
@@ -129,6 +144,9 @@ func censusOf(rows []census.Row) (c headcount) {
 		case r.State == network.Removed:
 		case !r.Operator:
 			c.merchants++
+		case !r.AwayUntil().IsZero():
+			c.operators++
+			c.away = append(c.away, r.Label+" is "+awayText(r.AwayUntil()))
 		case !r.Reachable():
 			c.unreachable = append(c.unreachable, r.Label)
 			if i := slices.IndexFunc(r.Asked, func(n census.Node) bool { return n.Refusal != "" }); i >= 0 {
@@ -143,12 +161,18 @@ func censusOf(rows []census.Row) (c headcount) {
 }
 
 func (c headcount) verdict() string {
+	return c.reachText() + prose.Mark(len(c.away) > 0, "; as announced, "+prose.Some(c.away))
+}
+
+func (c headcount) reachText() string {
 	switch {
 	case len(c.refused) > 0:
 		down := c.refused.Others(c.unreachable)
 		return c.refused.String() + prose.Mark(len(down) > 0, "; "+prose.Some(down)+" cannot be reached")
 	case len(c.unreachable) > 0:
 		return fmt.Sprintf("%d of %s cannot be reached: %s", len(c.unreachable), prose.Plural(c.operators, "operator"), prose.Some(c.unreachable))
+	case len(c.away) > 0:
+		return fmt.Sprintf("%d of %s can be reached", c.reachable(), prose.Plural(c.operators, "operator"))
 	case c.operators == 1:
 		return "its only operator answers"
 	}
@@ -166,7 +190,7 @@ func nextForOperators(rows []census.Row) string {
 		case !r.Self:
 		case r.State == network.Removed:
 			return "this participant was removed; to store again, ask an operator for a new invitation"
-		case r.Operator && !r.Reachable():
+		case r.Operator && !r.Reachable() && r.AwayUntil().IsZero():
 			return hintOwnNode
 		default:
 			operator = r.Votes()

@@ -27,6 +27,11 @@ func askBackups(ctx context.Context, dir string, wait time.Duration) (*backupwat
 		const next = "if you have upgraded holdfast, restart your node; otherwise see: holdfast node status"
 		return nil, []backupwatch.Finding{{Text: "your node does not report on backups", NeedsPerson: true, Next: next}}
 	}
+	if status.Backups.HasElsewhere() {
+		if o, err := node.AskOutlook(ctx, dir); err == nil && o.Backups != nil { // otherwise a note says where to look
+			status.Backups = o.Backups
+		}
+	}
 	return status.Backups, status.Backups.Findings()
 }
 
@@ -103,7 +108,7 @@ func marginText(v backupwatch.Row) string {
 // notesOnBackups explains what the table shows.
 func notesOnBackups(rows []backupwatch.Row, someAreAway bool) (notes []string) {
 	if i := slices.IndexFunc(rows, func(r backupwatch.Row) bool { return r.Margin != nil }); i >= 0 {
-		m := rows[i].Margin.Margin
+		m := rows[i].Margin
 		notes = append(notes,
 			fmt.Sprintf("margin %d/%d: %s", m.BackupsStopAfter, m.DataGoneAfter, m),
 			"your node sees that a backup was made, and not whether it is good")
@@ -114,8 +119,11 @@ func notesOnBackups(rows []backupwatch.Row, someAreAway bool) (notes []string) {
 	if slices.ContainsFunc(rows, func(r backupwatch.Row) bool { return r.Older }) {
 		notes = append(notes, "only its owner knows whether an older vault is still needed")
 	}
+	if slices.ContainsFunc(rows, func(r backupwatch.Row) bool { return r.Owner != nil && r.Owner.ByOthers }) {
+		notes = append(notes, "where your node is no member of a vault, this is what the members say")
+	}
 	if slices.ContainsFunc(rows, func(r backupwatch.Row) bool { return r.State == backupwatch.Elsewhere }) {
-		notes = append(notes, "elsewhere: your node is no member of that vault, so look on a member's machine")
+		notes = append(notes, "elsewhere: your node is no member of that vault, and no member has reported a backup")
 	}
 	return notes
 }

@@ -11,9 +11,10 @@ import (
 type statusMessage struct {
 	Network      string            `json:"network"`
 	ID           string            `json:"network_id"`
-	Operators    int               `json:"operators"` // that are not removed
-	Reachable    int               `json:"reachable"` // of these
-	Merchants    int               `json:"merchants"` // that are not removed
+	Open         bool              `json:"open,omitempty"` // it has no list, no ID and no votes; a node offers what it has free
+	Operators    int               `json:"operators"`      // that are not removed
+	Reachable    int               `json:"reachable"`      // of these
+	Merchants    int               `json:"merchants"`      // that are not removed
 	Majority     int               `json:"votes_needed"`
 	Participants []participantJSON `json:"participants"`
 
@@ -55,13 +56,21 @@ type nodeJSON struct {
 	Used    int64  `json:"used"`
 	Leaving bool   `json:"leaving"`
 	Refusal string `json:"refusal,omitempty"` // the reason, if it counts as silent because it has refused
+
+	AwayUntil cli.Time `json:"away_until,omitzero"` // the end of an absence that it has announced
 }
 
 func statusMessageOf(v networkLook) statusMessage {
+	m := messageOf(v)
+	m.Network, m.ID, m.Majority = v.List.Name(), v.List.ID().String(), v.List.Majority()
+	return m
+}
+
+// messageOf leaves out what only a list can tell.
+func messageOf(v networkLook) statusMessage {
 	c := censusOf(v.Rows)
 	m := statusMessage{
-		Network: v.List.Name(), ID: v.List.ID().String(), Majority: v.List.Majority(),
-		Operators: c.operators, Reachable: c.operators - len(c.unreachable), Merchants: c.merchants,
+		Operators: c.operators, Reachable: c.reachable(), Merchants: c.merchants,
 		NeedsAttention: v.verdict[0].NeedsPerson, Backups: v.backups,
 	}
 	for _, f := range v.verdict {
@@ -76,7 +85,7 @@ func statusMessageOf(v networkLook) statusMessage {
 			p.Votes = append(p.Votes, messages.Participant{Name: voter.Name, Fingerprint: voter.Fingerprint()})
 		}
 		for _, n := range r.Asked {
-			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving, n.Refusal})
+			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving, n.Refusal, cli.Time(n.AwayUntil)})
 		}
 		m.Participants = append(m.Participants, p)
 	}

@@ -98,12 +98,16 @@ func middleOf(r census.Row, node int) string {
 		return "merchant, " + quotaText(r.Quota)
 	case r.Asked[node].Refusal != "":
 		return "refuses"
+	case r.Asked[node].IsAway():
+		return awayText(r.Asked[node].AwayUntil)
 	case !r.Asked[node].Answered():
 		return census.Silent.Text()
 	}
 	n := r.Asked[node]
 	return nodeColumns(n.Reach.Text(), version.WithoutCommit(n.Version), prose.FormatSize(n.Offered), prose.FormatSize(n.Used))
 }
+
+func awayText(until time.Time) string { return "away until " + until.UTC().Format(time.DateOnly) }
 
 func detailsOf(r census.Row) string {
 	text := fmt.Sprintf("%s, fingerprint %s, since %s", r.Name, r.Fingerprint(), r.Since.UTC().Format(time.DateOnly))
@@ -126,6 +130,9 @@ func notesOn(r census.Row, majority int) (notes []string) {
 		}
 		if n.Reach == census.Relayed && n.Through != "" {
 			notes = append(notes, fmt.Sprintf("%s is reached through %s", who, n.Through))
+		}
+		if n.Answered() && !n.AwayUntil.IsZero() {
+			notes = append(notes, who+" has announced that it will be "+awayText(n.AwayUntil))
 		}
 		if n.Leaving {
 			isSilent := !n.Answered() && n.Refusal == ""

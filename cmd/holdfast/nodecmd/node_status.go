@@ -63,7 +63,7 @@ func PrintNode(a *cli.App, s node.Status) {
 	printAddresses(a, s)
 	PrintStanding(a, s)
 	if v, found := s.Weakest(); found {
-		a.Printf("margin   %s%s\n", v.Margin, prose.Mark(len(s.Vaults) > 1, " (vault "+v.Vault+", the weakest)"))
+		a.Printf("margin   %s%s\n", v.Report, prose.Mark(len(s.Vaults) > 1, " (vault "+v.Vault+", the weakest)"))
 	}
 	if s.ClockBad && s.Doubt == "" {
 		a.Printf("the clock is %s from that of the other nodes: correct it\n", prose.FormatSpan(time.Duration(math.Abs(s.Skew)*float64(time.Second))))

@@ -27,7 +27,7 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	details := verbose || !v.Store.Alone // of operators and shards
 	a.PrintSentence(first)
 	if v.ShowsMargin() {
-		a.PrintSentence("margin: " + v.Margin.Margin.String())
+		a.PrintSentence("margin: " + v.Margin.String())
 	}
 	printCopies(a, v.Copies, v.Now)
 	printRelayCost(a, st)

@@ -67,7 +67,7 @@ func printShort(a *cli.App, v statusView) {
 		calm = append(lay("", verdict), calm...)
 	}
 	if v.ShowsMargin() && !health.Has(v.concerns, health.MarginLow) {
-		calm = append(calm, fold("margin:    "+v.Margin.Margin.String(), strings.Repeat(" ", 11))...)
+		calm = append(calm, fold("margin:    "+v.Margin.String(), strings.Repeat(" ", 11))...)
 	}
 	rows := v.summary(a.Hints)
 	shown := max(shortLines-1-len(calm), min(len(v.Sources), 1)) // no note hides the time of the last backup

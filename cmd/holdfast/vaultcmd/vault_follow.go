@@ -239,7 +239,7 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 
 func (r *following) afterPreview() string {
 	if r.session.Replica.Voters().LacksAnswers() {
-		return "too few operators answer for a change, and holdfast status says what to do first"
+		return "the vault lacks the quorum for a change, and holdfast status says what to do first"
 	}
 	return "to make the change: " + health.HintFollow
 }

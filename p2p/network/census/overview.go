@@ -3,6 +3,7 @@ package census
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
@@ -48,11 +49,15 @@ type Node struct {
 	Version       string
 	Offered, Used int64
 	Leaving       bool
-	Refusal       string // the reason, if it is Silent because it has refused to say more
+	Refusal       string    // the reason, if it is Silent because it has refused to say more
+	AwayUntil     time.Time // the end of an absence that it has announced; zero for none
 }
 
 // Answered reports whether the node has said anything of itself.
 func (n Node) Answered() bool { return n.Reach != Silent }
+
+// IsAway reports whether the node is silent as it has announced.
+func (n Node) IsAway() bool { return !n.Answered() && n.Refusal == "" && !n.AwayUntil.IsZero() }
 
 // Row is one participant.
 type Row struct {
@@ -68,8 +73,21 @@ func (r Row) Reachable() bool {
 	return slices.ContainsFunc(r.Asked, func(n Node) bool { return n.Answered() && n.Reach != Shut })
 }
 
+// AwayUntil returns when the first of the operator's nodes is due back, if all are away as announced; otherwise zero.
+func (r Row) AwayUntil() (first time.Time) {
+	for _, n := range r.Asked {
+		if !n.IsAway() {
+			return time.Time{}
+		}
+		if first.IsZero() || n.AwayUntil.Before(first) {
+			first = n.AwayUntil
+		}
+	}
+	return first
+}
+
 // Of returns the operators, then the merchants, then the removed participants, each by name.
-func Of(l *network.List, self ident.PublicKey, reports []networkrpc.Report) (rows []Row) {
+func Of(l *network.List, self ident.PublicKey, reports []networkrpc.Report, now time.Time) (rows []Row) {
 	said := map[ident.PublicKey]networkrpc.Report{}
 	for _, r := range reports {
 		said[r.Node] = r
@@ -83,7 +101,9 @@ func Of(l *network.List, self ident.PublicKey, reports []networkrpc.Report) (row
 				row.Voters = append(row.Voters, voter)
 			}
 			for _, key := range p.Nodes {
-				row.Asked = append(row.Asked, nodeOf(key, said[key], l.Leaving(p.Key, key)))
+				n := nodeOf(key, said[key], l.Leaving(p.Key, key))
+				n.AwayUntil = awayUntil(key, reports, now)
+				row.Asked = append(row.Asked, n)
 			}
 		}
 		rows = append(rows, row)

@@ -44,6 +44,11 @@ func OfVault(ctx context.Context, home string, h *p2p.Host, charter ledger.Chart
 	return n, round, err
 }
 
+// ListOf asks a vault's members for the list of its closed network, as OfVault does, and saves nothing.
+func ListOf(ctx context.Context, h *p2p.Host, charter ledger.Charter) (*network.List, error) {
+	return discover(ctx, networkrpc.Over(h), charter)
+}
+
 func claims(l *network.List, charter ledger.Charter) bool {
 	_, claimed := l.OfOwner(charter.Owner)
 	return claimed && l.Name() == charter.Network

@@ -41,6 +41,8 @@ type Case struct {
 
 	// Unapproved lists the earlier changes that an approval of this request for a charter accepts too.
 	Unapproved []string
+	// Newcomers are the operators that an open request for a charter admits. Only a guardian's look at it sets them.
+	Newcomers []Newcomer
 	// Needs is what the request must have before it passes.
 	Needs ledger.Needs
 
