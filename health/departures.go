@@ -23,6 +23,9 @@ func departureNext(e holders.End, ch ledger.Charter) remedy.Remedy {
 	if e.NoQuorum {
 		return quorumFirst()
 	}
+	if ch.Follows() {
+		return departureWhileFollowing(ch)
+	}
 	r := e.Remedy
 	_, seat := ch.Member(e.Key)
 	var clauses, flags []string

@@ -1,6 +1,8 @@
 package health
 
 import (
+	"strings"
+
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/recovery/keptkit"
@@ -11,7 +13,11 @@ func (f Facts) ofKitAddresses() []concern.Concern {
 	if f.Store.Alone || f.Status.Places != nil {
 		return nil
 	}
-	return OfEntrances(f.Entrances)
+	all := OfEntrances(f.Entrances)
+	if len(all) > 0 && f.Charter.Follows() { // its owner may not have had the kit at hand for years
+		all[0].Next = "write these on it: " + strings.Join(f.Entrances.Better, " ") + "; then run: holdfast vault paper --noted"
+	}
+	return all
 }
 
 // OfEntrances returns the note on a kit whose addresses are outdated; nil if they are not.

@@ -44,6 +44,9 @@ func (f Facts) ofMargin() []concern.Concern {
 // NextForGuardian is the step of a person who cannot change the vault.
 func NextForGuardian(r margin.Report) string {
 	tell := "tell the vault's owner to run " + r.Mend.Command()
+	if r.Mend == margin.Admit {
+		return "ask the operators to bring the missing node back, or to admit another; holdfast network status shows them what is missing"
+	}
 	if r.LacksQuorum() {
 		return "have the nodes that are down started again; only if they are gone for good, " + tell
 	}

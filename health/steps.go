@@ -26,6 +26,9 @@ func (f Facts) planFor(s status.Step) remedy.Plan {
 	if plan := f.PlanForEnds(s); plan != nil {
 		return plan
 	}
+	if plan := f.planWhileFollowing(s); plan != nil {
+		return plan
+	}
 	if plan := f.replacementInNetwork(s); plan != nil {
 		return plan
 	}

@@ -63,6 +63,9 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	one.Text += prose.Mark(len(down) > 0, "; down: "+prose.Some(down)) + prose.Mark(len(leaving) > 0, "; leaving: "+prose.Some(leaving)) +
 		prose.Mark(len(voteless) > 0, "; without votes: "+prose.Some(voteless)) + prose.Mark(len(worst.lost) == 0, "; spare data stays missing")
 	one.Hint = "tell the vault's owner" + prose.Mark(worst.owner != "", ", "+worst.owner+",") + " to run " + worst.Mend.Command()
+	if worst.Mend == margin.Admit {
+		one.Hint = "admit its rebuilt server or a newcomer with holdfast network admit NAME; holdfast network status shows whose admission is missing"
+	}
 	if worst.Mend == margin.Renew {
 		one.Hint = unlessSuperseded(vaults) + one.Hint
 	} else if len(down) > 0 {

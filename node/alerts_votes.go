@@ -69,6 +69,11 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 		one.Text += fmt.Sprintf(" in %d vaults", len(vaults))
 		one.Hint = "tell the vaults' owners: " + renew + ". holdfast node status --json --dir DIR marks these vaults with \"voters\""
 	}
+	needsOwner := func(v VaultStatus) bool { return !v.Voters.Follows || v.Voters.MayLose() < 0 }
+	if !slices.ContainsFunc(vaults, needsOwner) {
+		one.Hint = "a rebuilt server gets its vote again once the other operators have admitted it with holdfast network admit NAME; holdfast network status says who has not"
+		one.ownersToEnd = false
+	}
 	if worst.Report != nil && worst.LacksQuorum() {
 		one.Hint = "the vault lacks a quorum for new vote keys; tell the vault's owner to run holdfast status"
 	}

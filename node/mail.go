@@ -22,7 +22,7 @@ func (n *Node) serveMail() {
 	}
 	n.mailer = mailer.Open(mailer.Config{
 		Dir: n.dir, Node: n.keys.Cert.Node, Operator: n.keys.Cert.Name, Source: n.host.Source, Send: n.notifier.config.SendLetter, Now: n.now, Log: n.log,
-		Margin: n.reportMargin, Evictions: n.evictionsForMail, Participants: n.listOfParticipants,
+		Margin: n.reportMargin, Evictions: n.evictionsForMail, Participants: n.listOfParticipants, AskTold: mailrpc.Over(n.host).Told,
 		Ledgers: func(ctx context.Context, f func(*member.Store) error) error {
 			return n.volume.Use(ctx, func(p *volume.Stores) error { return f(p.Member) })
 		},

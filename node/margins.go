@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/ledger/member"
 	"holdfast/node/audit"
 	"holdfast/node/members"
 	"holdfast/node/volume"
@@ -47,6 +49,9 @@ func (n *Node) marginOf(p *volume.Stores, vault ident.CID) (vaultMargin, error) 
 	m := vaultMargin{Report: v.Judge(found), isEvicted: n.policy.Evicted(vault)}
 	if !m.Level.NeedsPerson() {
 		return m, nil
+	}
+	if m.Mend == margin.Follow && awaitsChange(p, vault) { // the owner may have done that, and must now wait
+		m.Mend = margin.AskStatus
 	}
 	for _, node := range found.Lasting.Nodes() {
 		m.lost = append(m.lost, lostNode{
@@ -145,4 +150,10 @@ func missingShards(board *audit.Board, v margin.Vault, earlier time.Time) (all, 
 		old.Shard(s.Segment, s.Index)
 	}
 	return all, old
+}
+
+// awaitsChange reports whether a vault has an open request for a charter.
+func awaitsChange(p *volume.Stores, vault ident.CID) bool {
+	open, _ := p.Member.Concerns(vault) // without them, the usual step is named
+	return slices.ContainsFunc(open, func(k member.Concern) bool { return k.Case.Asked().Kind == ledger.RequestCharter })
 }

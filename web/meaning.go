@@ -252,7 +252,7 @@ func changeRows(changes []visit.Change) (rows []changeRow) {
 
 func valueOf(c visit.Change, v visit.Value) phrase {
 	switch {
-	case v.Number == 0 && (c.Unit == visit.Switch || c.Rule == visit.RuleExpiryAfter || c.Rule == visit.RuleStrictHolds):
+	case v.Number == 0 && (c.Unit == visit.Switch || c.Rule.IsOffAtZero()):
 		return say("value_off")
 	case c.Unit == visit.Switch:
 		return say("value_on")

@@ -11,7 +11,7 @@ import nacl.signing
 
 BATCH = 128  # inputs for one run of b3sum; each needs a file descriptor
 DAG_CBOR = bytes.fromhex("01711e20")  # a CID is such a prefix and a BLAKE3 digest
-VERSIONS = {b"charter": (1, 2), b"entry": (1, 2, 3), b"snapshot": (1, 2)}  # other objects have only version 1
+VERSIONS = {b"charter": (1, 2, 3), b"entry": (1, 2, 3), b"snapshot": (1, 2)}  # other objects have only version 1
 
 
 class Failure(Exception):
@@ -140,6 +140,12 @@ def integer(value):
 
 def public_key(seed):
     return b"\xed\x01" + bytes(nacl.signing.SigningKey(seed).verify_key)
+
+
+def is_by_members(signed):
+    """Says whether a charter or an entry is a change of the operators alone, which holds nothing for this reader."""
+    value = load(signed["o"])
+    return "mandate" in value or value.get("kind") == "mandate"
 
 
 def verify(signed, label, signer, vault=None):

@@ -15,7 +15,7 @@ import struct
 
 import cbor2
 
-from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, integer, item, load, verify, warn
+from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, integer, item, is_by_members, load, verify, warn
 from groups import GROUP, ROOT, chaining_value, expected_value, flip_bit, to_words
 from packs import Pack
 from parity import mend
@@ -194,7 +194,7 @@ class Disks:
                      for name, paths in files.items() if name.isdigit() for path in paths):
             with attempt(path):
                 data = read(path)
-                if data not in seen:
+                if data not in seen and not is_by_members(load(data)):
                     seen.add(data)
                     name, charter = verify(load(data), b"charter", "owner")
                     for key in "number", "identity":  # a malformed one must fail here

@@ -9,7 +9,7 @@ import struct
 import zstandard
 
 from basics import (BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3, blake3_each, cid, decode, integer,
-                    load, printable, unseal, verify, warn)
+                    is_by_members, load, printable, unseal, verify, warn)
 from keys import derive
 
 DATA, TREE = 0, 1  # kinds of chunks
@@ -108,9 +108,12 @@ class Vault:
 
     def parse_entry(self, file, data):
         link = decode(data)
-        name, entry = verify(link["entry"], b"entry", "lane", self.id)
+        name = DAG_CBOR + blake3(link["entry"]["o"])
         if name[4:].hex() != file:  # or one disk could hide the entry that the others have
             raise Failure("it holds another entry")
+        if is_by_members(link["entry"]):
+            return name, None
+        _, entry = verify(link["entry"], b"entry", "lane", self.id)
         if blake3_each([link["body"]]) != [cid(entry["body"])[4:]]:
             raise Failure("the entry's body is damaged")
         self.add_height(entry)

@@ -23,7 +23,8 @@ func NewsText(n news.News) string { return Voice{}.Text(n) }
 func WhatHappened(n news.News) string {
 	switch n.Kind {
 	case news.NewsCharter:
-		return fmt.Sprintf("rule set %d is in force: %s", n.Charter.Number, strings.Join(changes(n.Before, n.Charter), ", "))
+		by := prose.Mark(n.Charter.ByMembers(), ", made by the vault's operators")
+		return fmt.Sprintf("rule set %d is in force%s: %s", n.Charter.Number, by, strings.Join(changes(n.Before, n.Charter), ", "))
 	case news.NewsEnrolled:
 		return named("device", n.Who) + " was enrolled, or given other rights"
 	case news.NewsRevoked:
@@ -114,7 +115,7 @@ func changes(before, after ledger.Charter) []string {
 
 // differences leaves out the vote keys, which are new in each charter.
 func differences(before, after ledger.Charter) (all []string) {
-	all = slices.Concat(memberChanges(before, after), guardianChanges(before, after), versionChanges(before, after))
+	all = slices.Concat(memberChanges(before, after), guardianChanges(before, after), versionChanges(before, after), followChanges(before, after))
 	if before.Threshold != after.Threshold {
 		all = append(all, fmt.Sprintf("%d guardians have to approve, not %d", after.Threshold, before.Threshold))
 	}
@@ -132,7 +133,7 @@ func differences(before, after ledger.Charter) (all []string) {
 		all = append(all, fmt.Sprintf("%d operators may store data, not %d", is, was))
 	}
 	if added := slices.DeleteFunc(slices.Clone(after.Admitted), before.Admits); len(added) > 0 {
-		all = append(all, prose.Plural(len(added), "operator")+" newly allowed to store data ("+fingerprints(added)+")")
+		all = append(all, prose.Plural(len(added), "operator")+" newly allowed to store data ("+fingerprints(after, added)+")")
 	}
 	if len(before.Secret) > 0 && len(after.Secret) == 0 {
 		all = append(all, "guardians cannot recover the vault under these rules")
@@ -149,12 +150,13 @@ func differences(before, after ledger.Charter) (all []string) {
 	return all
 }
 
-// fingerprints lists the first keys.
-func fingerprints(keys []ident.PublicKey) string {
+// fingerprints lists the first keys, with the names of a charter's candidates.
+func fingerprints(ch ledger.Charter, keys []ident.PublicKey) string {
 	const most = 20
 	var all []string
 	for _, k := range keys[:min(len(keys), most)] {
-		all = append(all, k.Short())
+		s, named := ch.Candidate(k)
+		all = append(all, prose.Mark(named, visible.Name(s.Name)+" ")+k.Short())
 	}
 	if len(keys) > most {
 		all = append(all, fmt.Sprintf("and %d more", len(keys)-most))
@@ -174,6 +176,8 @@ func memberChanges(before, after ledger.Charter) (all []string) {
 		}
 		if was.Node != m.Node {
 			all = append(all, m.Name+" has another node")
+		} else if before.NamesServers() && was.Certified != m.Certified {
+			all = append(all, m.Name+" has a rebuilt server")
 		}
 		if was.Zone != m.Zone {
 			all = append(all, m.Name+" is at another site")

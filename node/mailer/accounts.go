@@ -40,11 +40,12 @@ type account struct {
 // subscription is a guardian's wish to hear of one vault.
 type subscription struct {
 	Name   string           `json:"name"`
-	Subnet string           `json:"subnet"`         // from which it came
-	Told   map[string]stage `json:"told,omitempty"` // by request
-	Last   time.Time        `json:"last,omitzero"`  // of the last letter
-	Paid   bool             `json:"paid,omitempty"` // the next letter has been counted against the rates
-	Ended  time.Time        `json:"ended,omitzero"` // when she was told that no more mail comes
+	Subnet string           `json:"subnet"`          // from which it came
+	Told   map[string]stage `json:"told,omitempty"`  // by request
+	Last   time.Time        `json:"last,omitzero"`   // of the last letter
+	Paid   bool             `json:"paid,omitempty"`  // the next letter has been counted against the rates
+	Ended  time.Time        `json:"ended,omitzero"`  // when she was told that no more mail comes
+	Alone  bool             `json:"alone,omitempty"` // she was told that no other member would write to her
 	Margin toldMargin       `json:"margin,omitzero"`
 	retry
 

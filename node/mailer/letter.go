@@ -82,6 +82,11 @@ func (w words) farewell(n notice) notify.Letter {
 	return w.letter(w.say(key+"-subject", v), w.say(key+"-body", v), w.footer(n))
 }
 
+func (w words) aloneLetter(n notice) notify.Letter {
+	v := values{"vault": n.name(), "operator": w.operator}
+	return w.letter(w.say("alone-subject", v), w.say("alone-body", v), w.footer(n))
+}
+
 // digest has a paragraph for each event. Its subject is that of the first.
 func (w words) digest(n notice, events []event) notify.Letter {
 	subject := w.headline(n, events[0])
@@ -160,6 +165,7 @@ func (w words) changes(n notice, e event) (lines []string) {
 	period("retention", old.Terms().Retention, next.Terms().Retention)
 	period("cooling", old.Terms().Cooling, next.Terms().Cooling)
 	period("trash", old.Terms().Trash, next.Terms().Trash)
+	add(next.Follows() && old.Follow != next.Follow, "follows", values{"after": w.span(next.AbsentAfter())})
 	add(old.Expiry != next.Expiry, "expiry", nil)
 	add(old.Threshold != next.Threshold, "threshold", values{"before": old.Threshold, "after": next.Threshold})
 	out, in := differ(old.Guardians, next.Guardians, func(a, b ledger.Guardian) bool { return a.Key == b.Key })

@@ -33,6 +33,8 @@ type Config struct {
 	Source  func(peer ident.PublicKey) string // the subnet that a peer is connected from
 	// Evictions returns the notices that stand for a vault. It may be nil.
 	Evictions func(vault ident.CID) []Eviction
+	// AskTold asks another member which guardians it would write to. It may be nil.
+	AskTold func(ctx context.Context, node ident.PublicKey, vault ident.CID) (mailrpc.Offer, error)
 	// Participants returns the list of a closed network, or nil. It may be nil itself.
 	Participants func() *network.List
 	// Margin returns what this node has found of a vault. Without it no letter is about a margin.

@@ -59,6 +59,7 @@ type look struct {
 	charter  ledger.Charter // zero if this node is no member
 	concerns []member.Concern
 	margin   margin.Report // without a level if it is unknown
+	others   otherWriters
 }
 
 // lookAt reads a vault again if it has changed.
@@ -78,6 +79,9 @@ func (m *Mailer) lookAt(ctx context.Context, vault ident.CID, now time.Time) (l 
 	if isNew && m.Margin != nil {
 		l.margin, _ = m.Margin(ctx, vault) // without it, she still hears of requests
 	}
+	if isNew {
+		l.others = m.otherWritersOf(ctx, l.charter, m.looks[vault], now)
+	}
 	return l, err
 }
 
@@ -92,6 +96,7 @@ type notice struct {
 	now      time.Time
 	news     []member.Concern // none: the letter says that no more mail comes
 
+	isAlone    bool       // the letter says that no other member would write to her
 	isOfMargin bool       // the letter is about the margin instead
 	evicting   []Eviction // the letter is about these instead
 }
@@ -192,6 +197,13 @@ func (m *Mailer) noticeFor(a *account, vault ident.CID, now time.Time) (notice, 
 		n.isOfMargin = true
 		return n, true
 	}
+	if s.Alone && l.others.told[guardian] {
+		s.Alone, m.unsaved[guardian] = false, true
+	}
+	if len(n.news) == 0 && !s.Alone && l.others.lack(guardian) {
+		n.isAlone = true
+		return n, true
+	}
 	// A letter that has failed and is no longer needed says nothing about the next one.
 	if len(n.news) == 0 && s.Failures > 0 && now.Sub(s.Failed).Abs() > day {
 		s.retry, m.unsaved[guardian] = retry{}, true
@@ -223,6 +235,8 @@ func (m *Mailer) sendNotice(ctx context.Context, n notice) error {
 			s.Evictions = s.Evictions.with(n.evicting, now)
 		case n.isOfMargin:
 			s.Margin = toldMargin{Level: n.margin.Level, Backups: n.margin.BackupsStopAfter, Data: n.margin.DataGoneAfter, Time: now}
+		case n.isAlone:
+			s.Alone = true
 		case len(n.news) == 0:
 			s.Ended = now
 		}
@@ -239,6 +253,9 @@ func (m *Mailer) write(ctx context.Context, n notice) (notify.Letter, map[string
 	}
 	if n.isOfMargin {
 		return w.marginLetter(n), told
+	}
+	if n.isAlone {
+		return w.aloneLetter(n), told
 	}
 	if len(n.news) == 0 {
 		return w.farewell(n), told

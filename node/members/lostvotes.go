@@ -91,6 +91,8 @@ type VotersStatus struct {
 	Quorum  int      `json:"quorum"`
 	Lost    []string `json:"lost"`          // operators
 	Own     bool     `json:"own,omitempty"` // this node is one of them
+
+	Follows bool `json:"follows,omitempty"` // the members give a rebuilt server its vote, once they have admitted it
 }
 
 // MayLose returns how many more may lose them while a quorum is left.
@@ -100,7 +102,7 @@ func (v VotersStatus) MayLose() int { return v.Members - len(v.Lost) - v.Quorum 
 func (l *LostVotes) Status(ch ledger.Charter, own ident.PublicKey, ownLost bool) VotersStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	v := VotersStatus{Members: len(ch.Members), Quorum: ch.Quorum(), Own: ownLost}
+	v := VotersStatus{Members: len(ch.Members), Quorum: ch.Quorum(), Own: ownLost, Follows: ch.Follows()}
 	for _, m := range ch.Members {
 		if l.said[Voter{ch.ID(), m.Vote}] >= certainLoss || ownLost && m.Operator == own {
 			v.Lost = append(v.Lost, m.Name)

@@ -21,12 +21,13 @@ type Charters struct {
 	reigns  map[ident.CID]reign // by charter
 	brought map[ident.CID]bool  // the entries that have put one in force
 	offered []ledger.Link
+	offers  map[bool]int // how many of these are mandates, and how many are not
 }
 
 // reign is a charter with those before it.
 type reign struct {
 	chain     ledger.Chain
-	since     time.Time // by the owner's clock; zero for the first charter
+	since     time.Time // by its signer's clock; zero for the first charter
 	succeeded bool
 }
 
@@ -78,7 +79,13 @@ func (c *Charters) Offer(file []byte) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e.Lane == c.owner && !c.brought[e.CID()] && len(c.offered) < maxOffered {
+	// Any key can sign a mandate, so these must not take the places of the owner's entries.
+	isMandate := e.Kind == ledger.KindMandate
+	if e.Lane == c.owner && !c.brought[e.CID()] && c.offers[isMandate] < maxOffered {
+		if c.offers == nil {
+			c.offers = map[bool]int{}
+		}
+		c.offers[isMandate]++
 		l, _ = ledger.ParseLink(slices.Clone(file)) // the caller may reuse its bytes
 		c.offered = append(c.offered, l)
 	}
@@ -104,7 +111,7 @@ func (c *Charters) Settle() (added []ledger.Link) {
 			added = append(added, l)
 		}
 	}
-	c.offered = nil
+	c.offered, c.offers = nil, nil
 	return added
 }
 

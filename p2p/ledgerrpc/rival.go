@@ -74,7 +74,7 @@ func (f Follower) rivalAt(ctx context.Context, node ident.PublicKey, chain ledge
 //
 // SPEC: A reader takes the longer chain; of two equal ones it takes the later `created`, and says so.
 func (f Follower) Longest(ctx context.Context, chain ledger.Chain) (_ ledger.Chain, disputed bool) {
-	if chain.Len() < 2 {
+	if chain.Len() < 2 || followsBefore(chain, chain.Len()) { // a former quorum can forge a chain of any length: see Branches
 		return chain, false
 	}
 	var missed ledger.Entry

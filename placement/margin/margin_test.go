@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -51,24 +52,29 @@ func TestLevelsAndCommands(t *testing.T) {
 	writtenWithout.Charter.Admitted = []ident.PublicKey{spare.Operator.Public()}
 	writtenWithout.Custody.Holder(custody.Holder{Node: spare.Node.Public(), Operator: spare.Operator.Public()})
 	writtenWithout.with(0, 1, 2, 3, 4, custody.Nowhere)
+	replaced, following := fiveShops(), fiveShops()
+	replaced.Charter.Number, replaced.Charter.Guardians = 2, nil
+	following.Charter.Follow.AbsentAfter = 30 * 86400
 	for name, c := range map[string]struct {
 		vault Vault
 		found Findings
 		want  Report
 	}{
-		"whole":                {five, Findings{}, Report{Margin{2, 4}, Whole, ""}},
-		"a restart":            {five, Findings{Now: down(five, 0)}, Report{Margin{1, 3}, Whole, ""}},
-		"one is gone":          {five, lasting(down(five, 0)), Report{Margin{1, 3}, Critical, Follow}},
-		"one gone, one off":    {five, Findings{Now: down(five, 0, 1), Lasting: down(five, 0), Closed: true}, Report{Margin{0, 2}, Critical, Await}},
-		"three are gone":       {five, lasting(down(five, 0, 1, 2)), Report{Margin{0, 1}, Critical, Move}},
-		"two leave":            {five, lasting(Losses{Leaving: five.nodes(0, 1)}), Report{Margin{0, 2}, Critical, Follow}},
-		"one evicts":           {five, lasting(Losses{Evicting: five.nodes(0)}), Report{Margin{1, 3}, Critical, AskStatus}},
-		"lost votes":           {five, lasting(Losses{Voteless: five.nodes(0)}), Report{Margin{1, 4}, Critical, Renew}},
-		"one of seven":         {seven, lasting(down(seven, 0)), Report{Margin{2, 4}, Reduced, Follow}},
-		"an open network":      {seven, Findings{Now: down(seven, 0), Lasting: down(seven, 0)}, Report{Margin{2, 4}, Reduced, AskStatus}},
-		"a shard has no place": {writtenWithout, lasting(down(writtenWithout, 5)), Report{Margin{2, 4}, Reduced, AskStatus}},
-		"no data":              {spread(4, erasure.Code{K: 2, N: 4}), Findings{}, Report{Margin{2, 3}, Whole, ""}},
-		"two shards each":      {spread(7, erasure.Code{K: 4, N: 14}), Findings{}, Report{Margin{3, 6}, Whole, ""}},
+		"whole":                  {five, Findings{}, Report{Margin{2, 4}, Whole, "", ""}},
+		"the words may be spent": {replaced, lasting(down(replaced, 0)), Report{Margin{1, 3}, Critical, AskStatus, ""}},
+		"it follows":             {following, lasting(down(following, 0)), Report{Margin{1, 3}, Critical, Admit, ""}},
+		"a restart":              {five, Findings{Now: down(five, 0)}, Report{Margin{1, 3}, Whole, "", ""}},
+		"one is gone":            {five, lasting(down(five, 0)), Report{Margin{1, 3}, Critical, Follow, ""}},
+		"one gone, one off":      {five, Findings{Now: down(five, 0, 1), Lasting: down(five, 0), Closed: true}, Report{Margin{0, 2}, Critical, Await, five.names(0, 1)}},
+		"three are gone":         {five, lasting(down(five, 0, 1, 2)), Report{Margin{0, 1}, Critical, Move, five.names(0, 1, 2)}},
+		"two leave":              {five, lasting(Losses{Leaving: five.nodes(0, 1)}), Report{Margin{0, 2}, Critical, Follow, five.names(0, 1)}},
+		"one evicts":             {five, lasting(Losses{Evicting: five.nodes(0)}), Report{Margin{1, 3}, Critical, AskStatus, ""}},
+		"lost votes":             {five, lasting(Losses{Voteless: five.nodes(0)}), Report{Margin{1, 4}, Critical, Renew, ""}},
+		"one of seven":           {seven, lasting(down(seven, 0)), Report{Margin{2, 4}, Reduced, Follow, ""}},
+		"an open network":        {seven, Findings{Now: down(seven, 0), Lasting: down(seven, 0)}, Report{Margin{2, 4}, Reduced, AskStatus, ""}},
+		"a shard has no place":   {writtenWithout, lasting(down(writtenWithout, 5)), Report{Margin{2, 4}, Reduced, AskStatus, ""}},
+		"no data":                {spread(4, erasure.Code{K: 2, N: 4}), Findings{}, Report{Margin{2, 3}, Whole, "", ""}},
+		"two shards each":        {spread(7, erasure.Code{K: 4, N: 14}), Findings{}, Report{Margin{3, 6}, Whole, "", ""}},
 	} {
 		if got := c.vault.Judge(c.found); got != c.want {
 			t.Errorf("%s: %#v, not %#v", name, got, c.want)
@@ -131,4 +137,14 @@ func TestWords(t *testing.T) {
 			t.Errorf("%q, not %q", m, want)
 		}
 	}
+}
+
+// names lists some members as a report does.
+func (v Vault) names(members ...int) string {
+	var all []string
+	for _, i := range members {
+		all = append(all, v.Charter.Members[i].Name)
+	}
+	slices.Sort(all)
+	return strings.Join(all, ", ")
 }

@@ -32,6 +32,7 @@ const (
 	AskStatus Mend = "status" // only the owner's machine can choose the step
 	Follow    Mend = "follow" // replace members as the closed network's list allows
 	Renew     Mend = "renew"  // give members new vote keys
+	Admit     Mend = "admit"  // the operators admit a server, and the members do the rest
 	Await     Mend = "await"  // too few members answer for a change, but some may return
 	Move      Mend = "move"   // too few members are left to change the vault
 )
@@ -129,8 +130,12 @@ func (v Vault) mend(f Findings) Mend {
 		return Move
 	case v.awaitsAnswers(f.Now):
 		return Await
+	case v.Charter.Follows() && v.membersWithout(l.Voteless) >= v.Charter.Quorum():
+		return Admit
 	case len(l.Voteless) > 0:
 		return Renew
+	case v.Charter.Number > 1 && len(v.Charter.Guardians) == 0: // the words may have spent their replacement
+		return AskStatus
 	case f.Closed && v.membersWithout(slices.Concat(l.Down, l.Leaving)) < members:
 		return Follow
 	}

@@ -13,7 +13,7 @@ import (
 // charters are those of one vault that the disks have.
 type charters struct {
 	chain  ledger.Chain     // that were provably in force; zero if the first is lost
-	signed []ledger.Charter // by the owner: those of the chain, and later ones whose succession is lost
+	signed []ledger.Charter // those of the chain, and later ones whose succession is lost
 
 	entries []ident.CID // that put those of the chain in force
 }
@@ -47,20 +47,35 @@ func (c *charters) begin(vault ident.CID, first ident.Signed) bool {
 	return true
 }
 
-// succeed adds the charter that a quorum has put in force next.
+// succeed adds the charter that a quorum has put in force next. In a vault that follows its operators, a former quorum
+// may have forged a second one. The chain then ends before both, so that neither makes an entry void.
 func (c *charters) succeed(set *disks.Set) bool {
+	var next ledger.Chain
+	var entry ident.CID
 	for p := range readings(set, c.chain.ID(), ledger.MaxLink, "charter", strconv.Itoa(c.chain.Len()+1)+".link") {
-		if l, err := ledger.ParseLink(p); err == nil {
-			if next, err := c.chain.Append(l); err == nil {
-				c.chain, c.entries = next, append(c.entries, l.Entry.CID())
-				return true
-			}
+		l, err := ledger.ParseLink(p)
+		if err != nil || l.Entry.CID() == entry {
+			continue
+		}
+		longer, err := c.chain.Append(l)
+		if err != nil {
+			continue
+		}
+		if entry.Defined() {
+			return false
+		}
+		next, entry = longer, l.Entry.CID()
+		if !c.chain.Current().Follows() {
+			break
 		}
 	}
-	return false
+	if entry.Defined() {
+		c.chain, c.entries = next, append(c.entries, entry)
+	}
+	return entry.Defined()
 }
 
-// follow adds the charter that the owner has signed next. It names keys and guardians, and proves no entry.
+// follow adds the charter that the owner or the members have signed next. It names keys and guardians, and proves no entry.
 func (c *charters) follow(set *disks.Set) bool {
 	for s := range signedIn(readings(set, c.chain.ID(), maxCharterFile, "charter", strconv.Itoa(len(c.signed)+1))) {
 		if next, err := ledger.VerifyNextCharter(s, c.signed[len(c.signed)-1]); err == nil {

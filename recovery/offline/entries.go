@@ -89,6 +89,7 @@ func (v *Vault) take(e *entry, body []byte) bool {
 		v.certified = append(v.certified, e)
 	}
 	switch {
+	case e.Kind == ledger.KindMandate && !e.certified: // any key can sign one, so it says nothing
 	case e.Lane == v.owner:
 		v.unneeded[e.Prev] = true
 		if v.begun.IsZero() || e.time.Before(v.begun) {

@@ -22,6 +22,9 @@ const (
 // ReadinessOf judges the replacement of a member that has never left. An admitted operator takes its seat if there is one.
 func ReadinessOf(chain ledger.Chain, now time.Time) Readiness {
 	ch, base := chain.Current(), chain.Base()
+	if ch.Follows() { // its members replace each other, and spend none of the words' allowance
+		return Ready
+	}
 	stranger := ident.NewPrivateKey([32]byte{}).Public()
 	successor := stranger
 	for _, o := range ch.Admitted {

@@ -157,6 +157,9 @@ func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed boo
 	if g.Stop(); g.network == nil {
 		return nil, growth, false
 	}
+	if g.session.Replica.Charter().Follows() { // its members do what is due
+		return nil, growth, true
+	}
 	f, _ := factsOf(g.session, g.network) // declined operators are then shown again
 	for _, h := range st.Holders {
 		if h.Err != nil {

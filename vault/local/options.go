@@ -17,6 +17,10 @@ type Options struct {
 	Warn      func(string)     // told of what a person should know; may be nil
 	Bootstrap []string         // more addresses than the profile has
 
+	// CurrentOperator is the name or the fingerprint of an operator that a person vouches for. If a vault that follows
+	// its operators has two chains of charters, that operator's counts. It is usually empty.
+	CurrentOperator string
+
 	// Terms chooses the wording of the warnings that name the parts of a network. It may be nil.
 	Terms prose.Terms
 	// Stored is told of each snapshot and each commit of the buckets that the session has made final. It may be nil.

@@ -212,6 +212,13 @@ func (p Profile) CheckKeys() error {
 	return nil
 }
 
+// PreferBootstrap is AddBootstrap for addresses that are tried first. The oldest make room for them.
+func (p *Profile) PreferBootstrap(addrs []string) {
+	before := p.Bootstrap
+	p.Bootstrap = nil
+	p.AddBootstrap(slices.Concat(addrs, before))
+}
+
 // AddBootstrap remembers addresses by which the network was reached.
 func (p *Profile) AddBootstrap(addrs []string) (changed bool) {
 	const most = 64

@@ -195,6 +195,9 @@ func (rep *Replica) pending(signed ident.Signed, lane ident.PublicKey) (ledger.E
 	if err != nil || e.Lane != lane || e.Vault != rep.vault || e.Height <= rep.History.Height(lane) {
 		return e, false
 	}
+	if e.Kind == ledger.KindMandate { // any key can sign one; a true one is its driver's to finish, unless reports bind the owner
+		return e, false
+	}
 	void := e.Charter != rep.charter.CID() // it is above the start of the charter in force
 	if void && lane != rep.charter.Owner {
 		rep.Warn("the rules have changed since an interrupted run; its data is sent again")

@@ -5,15 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/driver"
+	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/poll"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/history"
@@ -87,10 +90,27 @@ func moved(err error) bool {
 // interrupted keeps what it has verified.
 func (rep *Replica) followNodes(ctx context.Context, nodes []ident.PublicKey, limit time.Duration) error {
 	f := lookup.Follower(rep.LedgerClient, nodes, limit)
-	f.Keep = func(chain ledger.Chain) error { return rep.setChain(ctx, chain) }
+	f.Keep = func(chain ledger.Chain) error { return rep.grow(ctx, ledgerrpc.Unforgeable(chain, rep.chain.Len())) }
 	f.Missed = rep.miss
-	_, err := f.Follow(ctx, rep.chain)
-	return err
+	chain, err := f.Follow(ctx, rep.chain)
+	if err != nil || chain.Len() == rep.chain.Len() {
+		return err
+	}
+	// These nodes may be a former quorum, so others are asked before the machine binds itself to their chain.
+	others, _ := lookup.WhoMayKnow(ctx, rep.Host, rep.vault) // those that have answered are among them
+	choice := lookup.Choice{Client: rep.LedgerClient, Nodes: others, Seen: rep.rememberedHeads().entry(rep.charter.Owner), Options: rep.Options}
+	if chain, err = choice.Settle(ctx, chain, rep.chain.Len()); err != nil {
+		return err
+	}
+	return rep.grow(ctx, chain)
+}
+
+// grow goes over to a chain that begins with the known one, if it is longer.
+func (rep *Replica) grow(ctx context.Context, chain ledger.Chain) error {
+	if chain.Len() <= rep.chain.Len() {
+		return nil
+	}
+	return rep.setChain(ctx, chain)
 }
 
 // miss notes that the known charter has a successor which has not arrived. Its entry is final, so members
@@ -263,23 +283,35 @@ func (rep *Replica) cut(ctx context.Context, lane ident.PublicKey, keep int64) e
 	return nil
 }
 
-// meet adds the addresses of new members to the profile, as far as the network knows
+// meet puts the addresses of new members and candidates first in the profile, as far as the network knows
 // them: one day the others may all be gone.
+//
+// SPEC: A device saves the addresses of each new member and candidate.
 func (rep *Replica) meet(ctx context.Context, before ledger.Charter) error {
 	ctx, cancel := pace.Within(ctx, poll.AskLimit)
 	defer cancel()
-	var nodes []p2p.Node
-	for _, m := range rep.charter.Members {
-		if _, known := before.MemberByNode(m.Node); known {
-			continue
-		}
-		if n, err := rep.Host.Node(ctx, m.Node); err == nil {
-			nodes = append(nodes, n)
-		}
-	}
-	if len(nodes) == 0 {
+	known := serverNodes(before)
+	added := slices.DeleteFunc(serverNodes(rep.charter), func(node ident.PublicKey) bool { return slices.Contains(known, node) })
+	nodes := fan.Map(added[:min(len(added), local.MaxGreeted)], fan.All, func(node ident.PublicKey) p2p.Node {
+		n, _ := rep.Host.Node(ctx, node) // one that is not found has no addresses
+		return n
+	})
+	nodes = slices.DeleteFunc(nodes, func(n p2p.Node) bool { return n.Certificate.Node.IsZero() })
+	addrs := lookup.AddrsOf(nodes, nodes)
+	if len(addrs) == 0 {
 		return nil
 	}
-	rep.Profile.AddBootstrap(lookup.MemberAddrs(rep.charter, nodes))
+	rep.Profile.PreferBootstrap(addrs)
 	return rep.Home.Save(rep.Profile)
+}
+
+// serverNodes returns the nodes of a charter's members, and then those of its candidates.
+func serverNodes(c ledger.Charter) (nodes []ident.PublicKey) {
+	for _, m := range c.Members {
+		nodes = append(nodes, m.Node)
+	}
+	for _, s := range c.Candidates {
+		nodes = append(nodes, s.Node)
+	}
+	return nodes
 }

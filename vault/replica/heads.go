@@ -86,6 +86,16 @@ func (r remembered) height(lane ident.PublicKey) int64 {
 	return 0
 }
 
+// entry returns the remembered head of a lane; zero if there is none, or if only its proof was seen.
+func (r remembered) entry(lane ident.PublicKey) ident.CID {
+	for _, l := range r.Lanes {
+		if l.Lane == lane && !l.Missed {
+			return l.Entry
+		}
+	}
+	return ident.CID{}
+}
+
 // areAll reports whether r has exactly these heads.
 func (r remembered) areAll(heads map[ident.PublicKey]history.Link) bool {
 	differs := func(l rememberedLane) bool { return heads[l.Lane].CID != l.Entry }

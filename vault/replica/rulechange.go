@@ -40,7 +40,7 @@ func MeetsChange(err error) bool {
 func (rep *Replica) awaitCharter(ctx context.Context) (changed bool, _ error) {
 	limit := rep.Options.FreezeWait
 	if limit == 0 {
-		limit = freezeWait
+		limit = max(freezeWait, 2*rep.turnLength())
 	}
 	deadline := time.Now().Add(limit)
 	for pause := firstFreezePause; ; {
@@ -75,6 +75,15 @@ func (rep *Replica) awaitCharter(ctx context.Context) (changed bool, _ error) {
 		}
 		pause = min(2*pause, longestFreezePause)
 	}
+}
+
+// turnLength is how long a members' change stays frozen if its driver has failed; 0 in a vault that does not follow.
+func (rep *Replica) turnLength() time.Duration {
+	if !rep.charter.Follows() {
+		return 0
+	}
+	turn := rep.charter.Turn(rep.Options.Now())
+	return turn.End.Sub(turn.Start)
 }
 
 func frozenAmong(answers []poll.Answer[ledger.Heads]) (n int) {

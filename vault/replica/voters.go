@@ -116,6 +116,9 @@ func UnlessRebuilt(names []string) string {
 	return "unless " + prose.Some(names) + " was rebuilt on another machine; in that case its old server has started again, and must be stopped for good"
 }
 
+// VotesByAdmission takes the place of the advice to renew votes, in a vault that follows its operators and has a quorum.
+const VotesByAdmission = "the operators give a rebuilt server its vote again once they have admitted it, and holdfast network status says who has not"
+
 // WarnLost tells a writer which members have lost their votes. Where no quorum is left
 // it is an error: what would be sent could never become a snapshot.
 func (rep *Replica) WarnLost() error {
@@ -124,7 +127,9 @@ func (rep *Replica) WarnLost() error {
 		return err
 	}
 	next := ": holdfast vault change --renew --phrase-file KIT gives them new keys"
-	if outdated := rep.Outdated(); len(outdated) > 0 {
+	if rep.charter.Follows() {
+		next = "; " + VotesByAdmission
+	} else if outdated := rep.Outdated(); len(outdated) > 0 {
 		next += ", " + UnlessRebuilt(outdated)
 	}
 	if v.LacksAnswers() {

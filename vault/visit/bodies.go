@@ -39,9 +39,15 @@ func (v *Visit) ReadAs(key ident.PrivateKey) error {
 		Issued: ledger.Millis(now), Expires: ledger.Millis(now.Add(grantLife)),
 	})
 	if err == nil {
+		v.guardian = key.Public()
 		v.bodies, v.devices = func(m ledger.Member) bodyReader { return v.finder.Client.Member(m.Node, grant) }, nil
 	}
 	return err
+}
+
+// HasApproved reports whether the guardian of ReadAs has approved a request.
+func (v *Visit) HasApproved(k requests.Case) bool {
+	return !v.guardian.IsZero() && k.ApprovedBy(v.guardian)
 }
 
 // fetchEach has read verify something about each link, at any member, and hands the results to keep, which

@@ -19,6 +19,7 @@ const (
 	RuleTrash       Rule = "trash"
 	RuleExpiryAfter Rule = "expiry_after" // 0: no routine expiry
 	RuleStrictHolds Rule = "strict_holds"
+	RuleAbsentAfter Rule = "absent_after" // 0: the vault does not follow its operators
 
 	RuleExpiryNewer Rule = "expiry_newer" // counts
 	RuleThreshold   Rule = "threshold"
@@ -40,6 +41,11 @@ const (
 	RuleEncryption Rule = "encryption_key"
 	RuleRoster     Rule = "roster"
 )
+
+// IsOffAtZero reports whether a time of 0 turns the rule off.
+func (r Rule) IsOffAtZero() bool {
+	return r == RuleExpiryAfter || r == RuleStrictHolds || r == RuleAbsentAfter
+}
 
 // Unit says which field of a Value is set.
 type Unit string
@@ -68,7 +74,7 @@ type Value struct {
 
 // Party is a guardian or an operator. The owner chooses the names, so only the keys tell them apart.
 type Party struct {
-	Name string // empty for a holder, unless it is a requests.Newcomer
+	Name string // empty for a holder, unless it is a candidate or a requests.Newcomer
 	Key  ident.PublicKey
 	Node ident.PublicKey // of a member
 	Zone string          // of a member
@@ -111,7 +117,8 @@ func settingsOf(c ledger.Charter) []Change {
 	}
 	for _, key := range c.Admitted {
 		if _, member := c.Member(key); !member {
-			holders = append(holders, Party{Key: key})
+			candidate, _ := c.Candidate(key)
+			holders = append(holders, Party{Name: candidate.Name, Key: key})
 		}
 	}
 	number := func(r Rule, u Unit, n int64) Change { return Change{Rule: r, Unit: u, After: Value{Number: n}} }
@@ -125,5 +132,6 @@ func settingsOf(c ledger.Charter) []Change {
 		list(RuleMembers, members), list(RuleHolders, holders), number(RuleOperators, Count, int64(c.Operators())),
 		number(RuleGuarded, Switch, on[c.GuardedMembers]), number(RuleCodeK, Count, int64(c.Code.K)), number(RuleCodeN, Count, int64(c.Code.N)),
 		number(RuleVersion, Count, c.V), number(RuleKeepMonthly, Count, int64(past.Monthly)), number(RuleKeepYearly, Count, int64(past.Yearly)),
+		number(RuleAbsentAfter, Seconds, c.Follow.AbsentAfter),
 	}
 }

@@ -35,8 +35,9 @@ type Visit struct {
 	bodies       func(ledger.Member) bodyReader // nil without ReadAs
 	devices      *deviceBook                    // nil until it is needed
 	mail         MailState
-	participants *network.List // nil until it is needed, and in an open network
-	cache        string        // a folder; empty without UseCache
+	participants *network.List   // nil until it is needed, and in an open network
+	cache        string          // a folder; empty without UseCache
+	guardian     ident.PublicKey // zero without ReadAs
 }
 
 // Open joins the network and finds the vault's members. The caller closes it.
@@ -57,7 +58,7 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 		InForce: chain.Current(), Chain: chain, Now: now, Warn: l.Options.WithDefaults().Warn,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
-	}, chain, releases.New(""), place, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}, nil, ""}, nil
+	}, chain, releases.New(""), place, lanes, l.Options.WithDefaults().Warn, outdated, nil, nil, MailState{}, nil, "", ident.PublicKey{}}, nil
 }
 
 // Place says where the vault is found: what a guardian keeps beside the key.

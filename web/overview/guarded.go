@@ -87,7 +87,7 @@ func (g Guarded) visit(ctx context.Context) (v *visit.Visit, heard func() []stri
 		return nil, nil, err
 	}
 	notes := &gathering{}
-	where := lookup.Lookup{Vault: g.Vault, Network: stored.Network, Options: g.Home.WithBook(local.Options{Warn: notes.warn})}
+	where := lookup.Lookup{Vault: g.Vault, Network: stored.Network, Options: g.Home.WithBook(local.Options{Warn: notes.warn}), Cache: g.Home.CacheDir(g.Vault)}
 	v, err = visit.OpenGuarded(ctx, where, g.Store)
 	return v, func() (all []string) {
 		notes.mu.Lock()

@@ -26,6 +26,7 @@ func Open(ctx context.Context, where lookup.Lookup) (*visit.Visit, error) {
 	text, _ := local.ReadLimited(visited, 16<<10)
 	before := slices.DeleteFunc(strings.Fields(string(text)), func(a string) bool { return p2p.CheckAddress(a) != nil })
 	where.Bootstrap, where.Options = slices.Concat(where.Bootstrap, before), h.WithBook(where.Options)
+	where.Cache = h.CacheDir(where.Vault)
 	v, err := visit.OpenGuarded(ctx, where, guardian.StoreIn(h.Dir))
 	if err == nil && linkguard.MkdirAll(h.Dir, 0o700) == nil {
 		_ = linkguard.Remove(visited) // if it stays, it is read again

@@ -28,11 +28,13 @@ type App struct {
 	Program  string           // this executable, if it may be started again in the background
 	NoHelp   error            // why -h was no call for help; a help function cannot return it
 
-	JSON  bool
-	Quiet bool // -q: no progress, no status lines
-	Twice bool // -qq was given
-	Vault string
-	Wait  Span // for another command on this machine that writes
+	JSON            bool
+	Quiet           bool // -q: no progress, no status lines
+	Twice           bool // -qq was given
+	Vault           string
+	CurrentOperator string // see local.Options
+
+	Wait Span // for another command on this machine that writes
 
 	Compat  compat // see LikeRestic
 	Verb    string // that runs, if restic has it too

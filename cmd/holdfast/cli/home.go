@@ -58,7 +58,7 @@ func (a *App) Options() local.Options {
 	return local.Options{
 		Book: addressbook.Book{Dir: h.Dir, Shared: nodehost.DefaultDir()},
 		Now:  a.Now, Stored: a.Stored.Add,
-		Warn: warn, Terms: choose,
+		Warn: warn, Terms: choose, CurrentOperator: a.CurrentOperator,
 		Wait: time.Duration(a.Wait), Rates: p2p.Rates{Up: int64(a.Up), Down: int64(a.Down)},
 		Waits: func() {
 			a.Say("another holdfast process is writing to this vault; waiting for it, at most %s (--retry-lock)", a.Wait)

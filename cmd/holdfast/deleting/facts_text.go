@@ -265,12 +265,13 @@ func ruleName(r visit.Rule) string {
 		visit.RuleGuarded: "guarded membership", visit.RuleRecovery: "recovery by guardians", visit.RuleHolders: "other operators",
 		visit.RuleShares: "guardians' shares", visit.RuleEncryption: "key for new data",
 		visit.RuleKeepMonthly: "months of the long past", visit.RuleKeepYearly: "years of the long past",
+		visit.RuleAbsentAfter: "operators admit others, and replace one that is absent for",
 	}[r], string(r))
 }
 
 func valueText(c visit.Change, v visit.Value) string {
 	switch {
-	case v.Number == 0 && (c.Unit == visit.Switch || c.Rule == visit.RuleExpiryAfter || c.Rule == visit.RuleStrictHolds):
+	case v.Number == 0 && (c.Unit == visit.Switch || c.Rule.IsOffAtZero()):
 		return "off"
 	case c.Unit == visit.Switch:
 		return "on"

@@ -60,7 +60,11 @@ func Review(ctx context.Context, a *cli.App, v *visit.Visit, name string, all bo
 	case 0:
 		a.Say("no request is open%s", in)
 	case 1:
-		a.Say("1 request open%s; %s", in, announce.ForErr(a, newstext.WhoMayVeto(open[0], ch)))
+		next := newstext.WhoMayVeto(open[0], ch)
+		if v.HasApproved(open[0]) {
+			next = "you have approved it; " + newstext.Veto(open[0], ch) + newstext.HowToComplete(open[0])
+		}
+		a.Say("1 request open%s; %s", in, announce.ForErr(a, next))
 	default:
 		a.Say("%s open%s; to veto one: holdfast guardian veto REQUEST; to approve one: holdfast guardian approve REQUEST", prose.Plural(len(open), "request"), in)
 	}

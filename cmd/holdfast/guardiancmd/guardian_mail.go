@@ -286,10 +286,13 @@ func printMail(a *cli.App, vault, name string, s visit.MailState) {
 	}
 }
 
-// remindOfCodes names the members that wait for their code, such as a new one.
+// remindOfCodes names the members that wait for their code, such as a new one, and warns if too few would write.
 func remindOfCodes(a *cli.App, v *visit.Visit) {
 	if s := v.MailState(); len(s.Names(mailrpc.StateCode)) > 0 {
 		a.Say("to be told of requests by %s, enter the code that each has mailed to %s: holdfast guardian mail --code CODE",
 			strings.Join(s.Names(mailrpc.StateCode), ", "), s.Address.To)
+	}
+	if s := v.MailState(); v.Charter().Follows() && s.Address.To != "" && s.Writing() < 2 {
+		a.Warn("fewer than two operators would mail you about a request, and this vault's operators change by themselves; see: holdfast guardian mail")
 	}
 }

@@ -70,7 +70,7 @@ func printVote(a *cli.App, v node.NetworkView, p network.Participant, cancelled 
 	case m.Removed:
 		a.Printf("%s is removed: it can store no new data, and its vaults stay readable\n", p.Label)
 		if p.Operator {
-			a.Say("it stays a member of existing vaults until their owners replace it: holdfast vault change --follow-network --phrase-file KIT")
+			a.Say("vaults that follow their operators let it go once a quorum of them has voted; in the others it stays a member until their owners replace it: holdfast vault change --follow-network --phrase-file KIT")
 		}
 	case cancelled:
 		a.Printf("this operator does not vote to remove %s; %s\n", p.Label, tally(m.Votes, m.Needed))

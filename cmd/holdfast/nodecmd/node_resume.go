@@ -66,5 +66,5 @@ func nodeResume(a *cli.App) *cobra.Command {
 }
 
 func warnNewVote(a *cli.App) {
-	a.Warn("the node has a new vote key, and votes in a vault again only once its owner has run %s; ask each owner to do that", thisnode.HintRenew)
+	a.Warn("the node has a new vote key, so ask the other operators to run holdfast network admit NAME; in a vault that does not follow its operators, it votes again only once its owner has run %s", thisnode.HintRenew)
 }

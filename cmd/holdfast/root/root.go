@@ -88,6 +88,8 @@ func newRoot(a *cli.App) *cobra.Command {
 	root.SetHelpFunc(helpFunc(a))
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return explainFlagError(a, c, err) })
 	f := root.PersistentFlags()
+	f.StringVar(&a.CurrentOperator, "current-operator", "", "if the vault has two histories of its rules, take the one that this operator has")
+	f.Lookup("current-operator").Hidden = true // the one error that needs it names it
 	f.BoolVar(&a.JSON, "json", false, "print JSON lines on standard output, and nothing else")
 	f.VarPF(cli.Loudness{Quiet: &a.Quiet, Silent: &a.Twice}, "quiet", "q", "hide progress and status lines; -qq also hides the results of jobs such as backup").NoOptDefVal = "true"
 	f.Var(&a.Compat, "compat", "restic: use restic's JSON and exit codes where they differ; none: do not (default: $HOLDFAST_COMPAT)")

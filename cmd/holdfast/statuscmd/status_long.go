@@ -65,7 +65,7 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	}
 	PrintHolders(a, st)
 	if last != first {
-		a.PrintHint("%s", forEnds(v.Facts, last))
+		a.PrintHint("%s", forOperators(v.Facts, last))
 	}
 }
 
@@ -81,10 +81,10 @@ func forThisVault(f health.Facts, line string) string {
 	return line
 }
 
-// forEnds fits the next step of a line to an operator that leaves, or has evicted the vault.
-func forEnds(f health.Facts, line string) string {
+// forOperators fits the next step of a line to what the operators do, and to what the owner has requested.
+func forOperators(f health.Facts, line string) string {
 	step := f.Status.Next(f.Standing)
-	if start, ends := strings.CutSuffix(line, health.StepText(step)); ends && f.PlanForEnds(step) != nil {
+	if start, ends := strings.CutSuffix(line, health.StepText(step)); ends && (f.PlanForEnds(step) != nil || f.Closed || f.Charter.Follows()) {
 		return start + f.StepText(step)
 	}
 	return line

@@ -80,6 +80,9 @@ func askMembers(ctx context.Context, where lookup.Lookup) (err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	chain, err := f.Chain(ctx, where.Vault, nodes)
+	if errors.Is(err, lookup.ErrTwoChains) { // nodes answer, and the command may know which chain is true
+		return nil
+	}
 	if err != nil {
 		return err
 	}

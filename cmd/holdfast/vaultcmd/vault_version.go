@@ -60,8 +60,12 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again after the cooling-off, or as soon as each guardian has updated holdfast and run: "+
 			"holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", out.Charter.ID()))
 	case out.Needs == ledger.NeedsApprovals:
-		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again as soon as %d guardians have run: holdfast guardian approve %.8s --key FILE --vault %s --bootstrap ADDR",
-			out.Charter.Threshold, out.Request.Hex(), out.Charter.ID()))
+		who := fmt.Sprintf("%d guardians have", out.Charter.Threshold)
+		if missing := k.Next(s.Replica.Charter()).Missing; missing > 0 && len(k.Approvals) > 0 {
+			who = prose.Plural(missing, "more guardian") + prose.Mark(missing == 1, " has") + prose.Mark(missing > 1, " have")
+		}
+		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again as soon as %s run: holdfast guardian approve %.8s --key FILE --vault %s --bootstrap ADDR",
+			who, out.Request.Hex(), out.Charter.ID()))
 	}
 	return exit.WithHint(err, exit.Forbidden, "run the same command again when the request has passed; "+newstext.WhoMayVeto(k, s.Replica.Charter()))
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/internal/visible"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/rpc"
@@ -45,15 +46,18 @@ type answer struct {
 	Data    int          `cbor:"data"`
 	Level   margin.Level `cbor:"level"`
 	Mend    margin.Mend  `cbor:"mend,omitempty"`
+	Missing string       `cbor:"missing,omitempty"`
 }
+
+const longestNames = 1 << 10 // bytes; a member names only the first few
 
 // report refuses an answer that no member would give. An unknown way to mend is kept, and reads as AskStatus.
 func (a answer) report() (margin.Report, error) {
 	inRange := min(a.Backups, a.Data) >= 0 && max(a.Backups, a.Data) <= mostLosses
-	if !inRange || !slices.Contains(levels(), a.Level) {
+	if !inRange || len(a.Missing) > longestNames || !slices.Contains(levels(), a.Level) {
 		return margin.Report{}, fmt.Errorf("%w: not a margin", rpc.ErrProtocol)
 	}
-	return margin.Report{Margin: margin.Margin{BackupsStopAfter: a.Backups, DataGoneAfter: a.Data}, Level: a.Level, Mend: a.Mend}, nil
+	return margin.Report{Margin: margin.Margin{BackupsStopAfter: a.Backups, DataGoneAfter: a.Data}, Level: a.Level, Mend: a.Mend, Missing: visible.Text(a.Missing)}, nil
 }
 
 // levels lists them from the worst.
@@ -77,7 +81,7 @@ func Serve(r rpc.Registrar, of func(ctx context.Context, vault ident.CID) (margi
 		if err != nil {
 			return ErrUnknown
 		}
-		return x.Answer(answer{Backups: found.BackupsStopAfter, Data: found.DataGoneAfter, Level: found.Level, Mend: found.Mend})
+		return x.Answer(answer{Backups: found.BackupsStopAfter, Data: found.DataGoneAfter, Level: found.Level, Mend: found.Mend, Missing: found.Missing})
 	}
 	r.Handle(Protocol, func(ctx context.Context, st rpc.Stream) { gate.Serve(ctx, st, refusals, respond) })
 }

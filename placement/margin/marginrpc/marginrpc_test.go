@@ -50,7 +50,7 @@ func TestOnlyMembersThatKnowTheVaultCount(t *testing.T) {
 
 func FuzzAnswer(f *testing.F) {
 	for _, a := range []answer{
-		{0, 1, 3, margin.Critical, margin.Follow}, {0, 1 << 20, 3, margin.Whole, ""}, {0, 1, 3, "fine", ""}, {0, 1, 3, margin.Reduced, "rm -r"},
+		{0, 1, 3, margin.Critical, margin.Follow, ""}, {0, 1 << 20, 3, margin.Whole, "", ""}, {0, 1, 3, "fine", "", ""}, {0, 1, 3, margin.Reduced, "rm -r", ""},
 	} {
 		encoded, err := wire.Encode(a)
 		if err != nil {

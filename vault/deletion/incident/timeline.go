@@ -95,6 +95,9 @@ func (t *teller) ownerEvents() []Event {
 	}
 	for i, e := range t.changes {
 		did := fmt.Sprintf("put charter %d in force, which the owner’s key had signed", charters[i+1].Number)
+		if e.Kind == ledger.KindMandate {
+			did = fmt.Sprintf("put charter %d in force, which they had made without the owner", charters[i+1].Number)
+		}
 		details := changedRules(charters[i], charters[i+1])
 		if e.Kind == ledger.KindRescue {
 			details = append(details, fmt.Sprintf("They decided without %s whose votes were lost. With so few signers, a single false clock may shift this time.", count(len(e.Lost), "member")))

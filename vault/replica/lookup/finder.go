@@ -32,6 +32,9 @@ type Finder struct {
 	Host   *p2p.Host
 	Client *ledgerrpc.Client
 	Owner  ident.PublicKey
+
+	options local.Options // of the Lookup that has made it
+	seen    seenFile
 }
 
 // Find asks the members that the DHT knows, and, because the DHT is only a hint, other

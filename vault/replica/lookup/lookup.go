@@ -23,6 +23,7 @@ type Lookup struct {
 	Network   string // learned from the bootstrap node if empty
 	Bootstrap []string
 	Options   local.Options
+	Cache     string // a folder in which to note the verified chain; may be empty
 }
 
 // Charters fetches a vault's charters from whoever keeps them: the first and those
@@ -47,7 +48,7 @@ func (l Lookup) Connect(ctx context.Context) (Finder, []p2p.Node, error) {
 	if err != nil {
 		return Finder{}, nil, fmt.Errorf("join network: %w", err)
 	}
-	f := Finder{Host: host, Client: ledgerrpc.NewClient(rpc.Over[p2p.Stream](host), ledgerrpc.Limits{})}
+	f := Finder{Host: host, Client: ledgerrpc.NewClient(rpc.Over[p2p.Stream](host), ledgerrpc.Limits{}), options: l.Options, seen: seenIn(l.Cache)}
 	nodes, err := WhoMayKnow(ctx, host, l.Vault)
 	if err != nil && len(nodes) == 0 {
 		return Finder{}, nil, errors.Join(denial.Wrap(poll.ErrNetwork, err), f.Close())
@@ -86,7 +87,7 @@ func (f Finder) Chain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (l
 }
 
 // Newest is Chain, and also reports whether a further charter was proved and has not arrived, or
-// the newest has a rival.
+// the newest has a rival. It may fail with ErrTwoChains.
 func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (_ ledger.Chain, outdated bool, _ error) {
 	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
 		return m.Short().Charters(ctx, vault)
@@ -101,11 +102,22 @@ func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (
 	}
 	follower := Follower(f.Client, Keys(nodes), poll.AskLimit)
 	follower.Missed = func(ledger.Entry) { outdated = true }
-	if chain, err = follower.Follow(ctx, chain); err != nil || outdated {
+	if chain, err = follower.Follow(ctx, chain); err != nil {
 		return chain, outdated, err
 	}
+	seen := f.seen.read()
+	if chain, err = (Choice{f.Client, nodes, seen, f.options}).Settle(ctx, chain, 1); err != nil {
+		return chain, false, err
+	}
+	if seen.Defined() && numberBy(chain, seen) == 0 { // the nodes show less than before, or only a forged chain
+		return chain, true, nil
+	}
+	f.seen.write(chain)
+	if outdated {
+		return chain, true, nil
+	}
 	chain, disputed := follower.Longest(ctx, chain)
-	return chain, outdated || disputed, nil
+	return chain, disputed, nil
 }
 
 // AskNodes asks all nodes at once. Beside is as in poll.Wait.

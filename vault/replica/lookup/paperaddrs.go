@@ -12,12 +12,17 @@ import (
 
 // MemberAddrs returns the addresses of a vault's members and of their relays, with /p2p/, in the order of p2p.Ways.
 // They hold no circuit, so every release reads them.
-func MemberAddrs(c ledger.Charter, nodes []p2p.Node) (out []string) {
+func MemberAddrs(c ledger.Charter, nodes []p2p.Node) []string {
 	members := slices.DeleteFunc(slices.Clone(nodes), func(n p2p.Node) bool {
 		_, is := c.MemberByNode(n.Certificate.Node)
 		return !is
 	})
-	for _, w := range p2p.Ways(p2p.Union(members, nil), nodes) {
+	return AddrsOf(members, nodes)
+}
+
+// AddrsOf is MemberAddrs for any nodes. Their relays are looked for among all.
+func AddrsOf(wanted, all []p2p.Node) (out []string) {
+	for _, w := range p2p.Ways(p2p.Union(wanted, nil), all) {
 		if !w.Circuit {
 			out = append(out, w.String())
 		}
