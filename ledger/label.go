@@ -46,6 +46,7 @@ const (
 	LabelLoss            ident.Label = "loss"
 	LabelDrill           ident.Label = "drill"
 	LabelEndorse         ident.Label = "endorse"
+	LabelLeave           ident.Label = "leave"
 )
 
 // version is the only version of every structure here.

@@ -33,8 +33,14 @@ func (w *world) ofMandates() []structure {
 	driver := ledger.DriverOf(ch, v.Driver().Vote)
 	place := ledger.Place{Vault: id, Charter: id, Height: 1, Attempt: ch.Turn(v.Now).Attempt}
 	endorsement := v.Endorsements(draft)[0]
+	leave := must(ledger.SignLeave(v.Members[0].Vote, ledger.Leave{Vault: id, Charter: id, Operator: ch.Members[0].Operator}))
 	link := v.Take(v.OwnerLane(), step)
 	return []structure{
+		{"leave", ledger.LabelLeave, id, leave, ignore(chain.VerifyLeave)},
+		{"motion", "", id, plain(must(ledger.Motion{Draft: draft, Leave: leave}.Encode())), func(s ident.Signed) error {
+			_, err := ledger.ParseMotion(s.Object)
+			return err
+		}},
 		{"charter-following", ledger.LabelCharter, id, v.Signed, ignore(ledger.VerifyFirstCharter)},
 		{"endorsement", ledger.LabelEndorse, id, endorsement, func(s ident.Signed) error {
 			_, err := chain.VerifyEndorsement(s, draft)

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"encoding/binary"
+	"fmt"
 	"time"
 
 	"holdfast/internal/ident"
@@ -50,6 +51,9 @@ func (c Charter) NextTurn(operator ident.PublicKey, now time.Time) (Turn, bool) 
 //
 // SPEC: A driver's only attempt is the first millisecond of its turn.
 func (c Charter) checkDriver(what ident.Label, at Place, signer ident.PublicKey) error {
+	if at.Charter != c.cid { // the driver, or this member, has missed a successor
+		return fmt.Errorf("%w: %s", ErrCharter, at.Charter)
+	}
 	if err := at.under(c, what); err != nil {
 		return err
 	}

@@ -19,6 +19,9 @@ const (
 	aboutSeated    = "seated"    // number of the first charter since then that named a usable key of this store
 	aboutFrozen    = "frozen"    // charter that makes room for its successor
 	aboutPinned    = "pinned"    // charter that is frozen for a rescue, see pinned.go
+	aboutMandate   = "mandate"   // the members' successor that it is frozen for, see mandate.go
+	aboutTurn      = "turn"      // attempt of the last turn that this member has taken under the charter in force
+	aboutLeave     = "leave "    // followed by an operator: its request to give up its vote
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
 	aboutDisplaced = "displaced" // followed by an entry and a release: numbers, see displaced.go
 	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt

@@ -179,7 +179,7 @@ func (v *vault) takeBackVoid(x index, next ledger.Chain, unfiled *int) error {
 		}
 		*unfiled += more
 	}
-	return errors.Join(x.dropRivals(), x.dropCharter(old))
+	return errors.Join(x.dropRivals(), x.dropMandate(), x.dropCharter(old))
 }
 
 // takeBackAbove takes the entries of a lane back that are above a start, or at its height

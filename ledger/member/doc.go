@@ -64,7 +64,8 @@
 //	held       to permanent  when no quorum is possible; so does signed
 //	signed     to undone     by the undo's certificate; so do trash and held
 //
-// A member that cannot know a release's age starts it as permanent, and still waits for the trash time. The tests apply
+// A member that cannot know a release's age starts it as permanent, and still waits for the trash time. In a vault that
+// follows its operators, the consents' clocks may prove the release young enough for an undo. The tests apply
 // every event to every reachable state, with a clock that jumps both ways, and check these rules:
 //
 //   - A member lets holders erase only when the release is permanent, its trash time is over, and the clock is trusted.
@@ -94,6 +95,7 @@
 //   - Voting: lock, lane, view, report, adopt, rollback.
 //   - Deletion: docket, judge, needs, consent, release, undo, holds, releasestate.
 //   - Charter changes: freeze, chain, force, rescue, keys.
+//   - Charter changes by the members: endorse, postpone, leave, mandate, turn.
 //   - Who holds which shard: custody, table, placement, moves.
 //   - Lost or damaged databases: memory, forgotten, rebuild.
 //   - Limits: room, shares, idle.

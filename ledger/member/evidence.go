@@ -2,6 +2,7 @@ package member
 
 import (
 	"bytes"
+	"cmp"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -32,7 +33,7 @@ func (s *Store) Evidence(vault ident.CID) ([][]byte, error) {
 }
 
 // equivocated keeps a proposal for a place that is locked to another entry, with the
-// one that was voted for. The lane's key has signed both.
+// one that was voted for, if they have one signer. The owner's attempt may be that of a driver's turn.
 func (v *vault) equivocated(p ledger.Proposal, signed ident.Signed) error {
 	var first ident.Signed
 	err := v.read(func(x index) error {
@@ -44,7 +45,14 @@ func (v *vault) equivocated(p ledger.Proposal, signed ident.Signed) error {
 	if err != nil || first.IsZero() || len(signed.Object) > maxProposal {
 		return err
 	}
-	return v.putEvidence(evidenceOfLane, p.Place, ledger.Equivocated(first, signed))
+	voted, err := ledger.ParseProposal(first)
+	if err != nil || voted.Signer != p.Signer {
+		return err
+	}
+	// SPEC: Evidence against a driver counts toward its own key, and not toward the owner's lane.
+	at := p.Place
+	at.Lane = cmp.Or(p.Signer, p.Lane)
+	return v.putEvidence(evidenceOfLane, at, ledger.Equivocated(first, signed))
 }
 
 // forked keeps two certificates for one place: more members than may lie have signed

@@ -14,22 +14,37 @@ import (
 // with the highest certificate that it holds of every lane. Asked again it says what it
 // holds then.
 func (s *Store) Freeze(vault ident.CID, successor ident.Signed) (ident.Signed, error) {
+	return s.freeze(vault, successor, func(ledger.Charter) error { return nil })
+}
+
+// freeze is Freeze for those successors that the asker may show.
+func (s *Store) freeze(vault ident.CID, successor ident.Signed, mayShow func(ledger.Charter) error) (ident.Signed, error) {
 	v, err := s.voting(vault)
 	if err != nil {
 		return ident.Signed{}, err
 	}
 	now := v.constitution()
 	next, err := ledger.VerifyNextCharter(successor, now.chain.Current())
+	if err == nil {
+		err = mayShow(next)
+	}
 	if err != nil {
 		return ident.Signed{}, fmt.Errorf("freeze vault %s: %w", v.id, err)
 	}
 	f := ledger.Freeze{Vault: v.id, Charter: next.Prev, Operator: s.cfg.Operator, Clock: ledger.Millis(s.cfg.Now())}
 	rescue := false
 	err = v.change(func(x index) error {
-		rescue = !v.pinned(x) && v.viewOf(x).isRescue(next)
-		return errors.Join(s.keepOwnKey(next), ledger.CheckFreeze(v.viewOf(x), next, ledger.Time(f.Clock)))
+		rescue = v.viewOf(x).isRescue(next)
+		err := errors.Join(s.keepOwnKey(next), ledger.CheckFreeze(v.viewOf(x), next, ledger.Time(f.Clock)))
+		if err != nil || rescue {
+			return err
+		}
+		return v.checkOwnersTrash(x, next)
 	}, func(x index) error {
 		if err := x.putFrozen(next.Prev, s.firstSight()); err != nil {
+			return err
+		}
+		if err := x.keepMandate(successor, next); err != nil {
 			return err
 		}
 		if rescue {
@@ -92,14 +107,15 @@ func (x index) succeeds(entry, charter ident.CID) (bool, error) {
 	return err == nil && e.Kind.Succeeds() && e.Charter == charter, err
 }
 
-// freezeFor freezes the charter in force for an entry that brings its successor.
+// freezeWith freezes the charter in force for an entry that brings its successor. The succession may be
+// zero if the entry is the head already.
 //
 // SPEC: stores its own freeze with its lock.
-func (v *vault) freezeFor(x index, e ledger.Entry) error {
+func (v *vault) freezeWith(x index, e ledger.Entry, s ledger.Succession) error {
 	if !e.Kind.Succeeds() || e.Charter != v.inForce().CID() {
 		return nil
 	}
-	return x.putFrozen(e.Charter, v.store.firstSight())
+	return errors.Join(x.putFrozen(e.Charter, v.store.firstSight()), x.keepMandate(s.Signed, s.Charter))
 }
 
 // checkThawed checks that a charter is in force and not frozen: that this member still

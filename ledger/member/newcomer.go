@@ -1,6 +1,11 @@
 package member
 
-import "holdfast/ledger"
+import (
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
 
 // This file holds the rule of who takes a release back: only who has had the time for it with
 // the others. Once enough members have said that theirs is over, holders erase the shards. A
@@ -20,6 +25,9 @@ func (v *vault) isNewTo(x index, c ledger.ReleaseCertificate) (bool, error) {
 	if !ok || m.Operator != v.store.cfg.Operator {
 		return true, nil
 	}
+	if v.wasOutSince(ch.CID()) {
+		return true, nil
+	}
 	if seated := x.number(aboutSeated); seated > 0 && ch.Number >= seated {
 		return false, nil
 	}
@@ -29,6 +37,40 @@ func (v *vault) isNewTo(x index, c ledger.ReleaseCertificate) (bool, error) {
 		at = earliest
 	}
 	return ledger.Millis(at) < since, nil
+}
+
+// wasOutSince reports whether this node has been without a vote since a charter, while members made charters.
+// Any number of them may leave and return that way, and hear of a release long after its shards have gone.
+//
+// SPEC: After a members' charter, it also refuses if any charter since the release's does not name its node.
+func (v *vault) wasOutSince(charter ident.CID) bool {
+	chain := v.chain()
+	return hasStepAfter(chain, charter) && slices.ContainsFunc(chain.Since(charter), func(ch ledger.Charter) bool {
+		_, named := ch.MemberByNode(v.store.cfg.Node)
+		return !named
+	})
+}
+
+// safeToUndoUntil returns a time in ms before which no honest member's trash time for a release ends; 0 if none is
+// known. Each counts from its first sight of the certificate, which is after the consents. Without this, a fifth
+// member would make every undo of the trash depend on all four others, the liar too.
+//
+// SPEC: Under a charter with follow whose members were all of the newer base, it signs nevertheless until that charter's
+// trash time has passed since the median, less 10 minutes.
+func (v *vault) safeToUndoUntil(c ledger.ReleaseCertificate) int64 {
+	then := v.chain()
+	ch, ok := then.At(c.Released().Charter)
+	if !ok || !ch.Follows() {
+		return 0
+	}
+	if int(ch.Number) < then.Len() {
+		then, _ = then.Before(int(ch.Number) + 1)
+	}
+	// A stranger and a liar together could choose the median.
+	if slices.ContainsFunc(ch.Members, func(m ledger.Member) bool { return !then.InBase(m) }) {
+		return 0
+	}
+	return ledger.Millis(c.Time().Add(ch.Terms().Trash - ledger.ClockSkew))
 }
 
 // noteSeat records the first successor under which this store can sign. No lost store has said anything

@@ -21,7 +21,7 @@ func (s *Store) Propose(vault ident.CID, proposal, entry ident.Signed, body []by
 	if err != nil {
 		return ident.Signed{}, err
 	}
-	p, err := ledger.VerifyProposal(proposal)
+	p, err := v.inForce().VerifyProposal(proposal)
 	if err != nil {
 		return ident.Signed{}, err
 	}
@@ -118,7 +118,7 @@ func (r *request) judge(x index) error {
 		return err
 	}
 	if !r.held {
-		err = was.CheckAttempt(p.Height, p.Attempt, v.store.cfg.Now(), v.store.cfg.Doubt)
+		err = errors.Join(was.CheckAttempt(p.Height, p.Attempt, v.store.cfg.Now(), v.store.cfg.Doubt), v.checkLatestTurn(p.Signer, p.Attempt))
 	}
 	if err != nil {
 		return err
@@ -137,15 +137,25 @@ func (r *request) judge(x index) error {
 	if err != nil {
 		return view.nameIntroducer(err)
 	}
-	if next := r.eff.Succession; !next.IsZero() && !p.Bound().Defined() {
-		if err := v.store.keepOwnKey(next.Charter); err != nil {
-			return err
-		}
+	if err := r.checkSuccessor(x); err != nil {
+		return err
 	}
 	if _, r.known, err = x.entry(p.Entry); err != nil {
 		return err
 	}
 	return r.checkLimits(x)
+}
+
+// checkSuccessor repeats this member's own checks of a freeze: the freezes in an entry may have been given for another successor.
+func (r *request) checkSuccessor(x index) error {
+	next := r.eff.Succession
+	if next.IsZero() || r.proposal.Bound().Defined() {
+		return nil
+	}
+	if err := r.vault.store.keepOwnKey(next.Charter); err != nil || r.entry.Kind == ledger.KindRescue {
+		return err
+	}
+	return r.vault.checkOwnersTrash(x, next.Charter)
 }
 
 // keep writes down the lock and, unless it is here, the entry with its body.
@@ -159,7 +169,7 @@ func (r *request) keep(x index, size int64) error {
 	if err := errors.Join(x.putLock(p.Place, r.lock), x.putFloors(p.Charter, p.Lane, r.state), x.putProposal(p.Place, r.asked)); err != nil {
 		return err
 	}
-	if err := r.vault.freezeFor(x, r.entry); err != nil {
+	if err := r.vault.freezeWith(x, r.entry, r.eff.Succession); err != nil {
 		return err
 	}
 	if r.known {

@@ -157,6 +157,9 @@ func (v *vault) keepRelease(x index, c ledger.ReleaseCertificate, numbers ledger
 		return err
 	}
 	rec.certify(ledger.Millis(now.Add(trash)), ageUnknown)
+	if ageUnknown {
+		rec.limitUndo(v.safeToUndoUntil(c), ledger.Millis(now))
+	}
 	if err := x.extendUndo(r.CID(), &rec, ledger.Millis(now)); err != nil {
 		return err
 	}

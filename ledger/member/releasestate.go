@@ -16,6 +16,7 @@ type releaseState struct {
 	Seq       int64     `cbor:"seq,omitempty"`       // of a certified one: its place in the order
 	Until     int64     `cbor:"until,omitempty"`     // when this member stops taking it back
 	Closed    bool      `cbor:"closed,omitempty"`    // this member never takes it back
+	Limit     int64     `cbor:"limit,omitempty"`     // of a newcomer, an earlier time than Until from which it signs no undo
 	Undo      int64     `cbor:"undo,omitempty"`      // since when this member reports it as undone; the clock in its signature
 	UndoUnder ident.CID `cbor:"undounder,omitzero"`  // the charter of that signature; unset if the release is only held back
 	Undone    bool      `cbor:"undone,omitempty"`    // the undo certificate of a quorum is here
@@ -34,6 +35,14 @@ func (s *releaseState) consent(now int64) { s.Consented = now }
 // SPEC: A member signs undone only within the trash time since it first held the certificate
 func (s *releaseState) certify(until int64, ageUnknown bool) {
 	s.Until, s.Closed, s.Refuted, s.Kept = until, ageUnknown, false, false
+}
+
+// limitUndo follows certify with an unknown age. It lets this member sign an undo after all, before a time
+// at which no member can have let holders erase.
+func (s *releaseState) limitUndo(limit, now int64) {
+	if now < limit {
+		s.Closed, s.Limit = false, limit
+	}
 }
 
 // fileAt gives a release its place in the order of certificates. It gets a new one when it is undone.
@@ -181,8 +190,10 @@ func (s releaseState) judgeUndo(charter ident.CID, now int64, doubt bool) verdic
 		return notCertified
 	case s.heldBack() && s.UndoUnder == charter:
 		return alreadySigned
-	case doubt && (s.Closed || s.undoBegun()):
+	case doubt && (s.Closed || s.undoBegun()), doubt && s.isLimited():
 		return clockInDoubt
+	case s.isLimited() && now >= s.Limit:
+		return tooLate
 	case s.Closed || !doubt && s.Undo == 0 && now >= s.Until:
 		return tooLate
 	}
@@ -236,6 +247,14 @@ func (s releaseState) mayClose(now int64) bool {
 
 // inTrash reports whether only its trash time keeps a release's shards.
 func (s releaseState) inTrash(now int64) bool { return s.takes() && !s.heldBack() && now < s.Until }
+
+// isLimited reports whether this member came after the release, and has not signed its undo in time.
+func (s releaseState) isLimited() bool { return s.Limit > 0 && s.UndoUnder.IsZero() }
+
+// mayBeUndone reports whether a release is in the trash, or its undo has begun and its trash time still runs.
+func (s releaseState) mayBeUndone(now int64) bool {
+	return s.certified() && !s.void() && !s.Closed && now < s.Until
+}
 
 // isUndated reports whether the trash time starts only once the clock is trusted.
 func (s releaseState) isUndated() bool { return s.Until == undated }

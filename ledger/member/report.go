@@ -7,7 +7,7 @@ import (
 	"holdfast/ledger"
 )
 
-// Report promises the writer of a lane, who has signed for it, to vote and acknowledge
+// Report promises the writer of a lane, or a member that drives a succession, to vote and acknowledge
 // nothing at a height below an attempt, and says which certificate this member holds
 // there. The promise is on the disk before it is signed. A lower attempt than was
 // promised before is ledger.ErrAttempt, a *StateError with the floor.
@@ -16,7 +16,7 @@ func (s *Store) Report(vault ident.CID, attempt ident.Signed) (ident.Signed, err
 	if err != nil {
 		return ident.Signed{}, err
 	}
-	a, err := ledger.VerifyAttempt(attempt)
+	a, err := v.inForce().VerifyAttempt(attempt)
 	if err != nil {
 		return ident.Signed{}, err
 	}
@@ -26,6 +26,9 @@ func (s *Store) Report(vault ident.CID, attempt ident.Signed) (ident.Signed, err
 	r := ledger.Report{Place: a.Place, Operator: s.cfg.Operator}
 	var next ledger.LaneState
 	err = v.change(func(x index) error {
+		if err := v.checkDriver(x, a); err != nil {
+			return err
+		}
 		next, r.Highest, err = v.report(x, a.Place)
 		return err
 	}, func(x index) error {

@@ -3,6 +3,7 @@ package member
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -37,7 +38,7 @@ func (s *Store) Summary(vault ident.CID) (ledger.Summary, error) {
 // Summaries describes the vaults that a node shares with this member. A vault for which this member may
 // not sign, or that it cannot read, is left out: the node then asks about it and hears why.
 //
-// SPEC: It lists only the vaults of which the peer is a member, or in which a receipt names it as a holder.
+// SPEC: It lists only the vaults of which the peer is a member or a candidate, or in which a receipt names it as a holder.
 func (s *Store) Summaries(node ident.PublicKey) (ledger.Summaries, error) {
 	var list []ledger.Summary
 	for _, id := range s.All() {
@@ -53,7 +54,9 @@ func (s *Store) Summaries(node ident.PublicKey) (ledger.Summaries, error) {
 }
 
 func (v *vault) sharedWith(node ident.PublicKey) (shared bool) {
-	if _, member := v.inForce().MemberByNode(node); member {
+	ch := v.inForce()
+	_, member := ch.MemberByNode(node)
+	if member || slices.ContainsFunc(ch.Candidates, func(s ledger.Server) bool { return s.Node == node }) {
 		return true
 	}
 	err := v.read(func(x index) error {

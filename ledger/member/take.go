@@ -259,7 +259,7 @@ func (t *taking) keep(x index) error {
 	}
 	t.unfiled = 0
 	x.paidBy(t.payer)
-	if err := t.vault.freezeFor(x, t.entry); err != nil {
+	if err := t.vault.freezeWith(x, t.entry, t.eff.Succession); err != nil {
 		return err
 	}
 	if t.replaces() {

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/member"
 	"holdfast/node/findings"
 	"holdfast/node/members"
 	"holdfast/node/metrics"
@@ -26,6 +27,7 @@ type Server struct {
 	OnAccept  func()                                                          // called when a new vault is kept
 	Operator  func(ctx context.Context, peer ident.PublicKey) ident.PublicKey // whose node a peer is; zero for none
 	Source    func(peer ident.PublicKey) string                               // the network that a peer is connected from
+	Steps     member.Operator                                                 // judges the members' steps; nil wants none
 	Peers     members.KnownPeers
 	Policy    *policy.Policy
 	Takeover  *findings.Takeover
@@ -66,6 +68,8 @@ func (l *Server) Admit(ctx context.Context, r ledgerrpc.Request) error {
 			return l.known(ctx, p, r)
 		case ledgerrpc.Freeze, ledgerrpc.Repair:
 			return l.granted(p, r)
+		case ledgerrpc.Endorse, ledgerrpc.Mandate:
+			return onlyMembers(p, r)
 		}
 		return nil
 	})

@@ -65,6 +65,17 @@ func TestAdmission(t *testing.T) {
 		if err := b.Ledgers.Admit(t.Context(), ledgerrpc.Request{Peer: c.peer, Verb: ledgerrpc.Freeze, Vault: c.vault, Grant: c.grant}); !errors.Is(err, want) {
 			t.Errorf("%s, freeze: %v; want %v", name, err, want)
 		}
+		want = ledger.ErrForbidden
+		if c.vault != id {
+			want = ledgerrpc.ErrUnknownVault
+		} else if c.peer == b.Vault.Members[1].Node.Public() {
+			want = nil
+		}
+		for _, verb := range []ledgerrpc.Verb{ledgerrpc.Endorse, ledgerrpc.Mandate} {
+			if err := b.Ledgers.Admit(t.Context(), ledgerrpc.Request{Peer: c.peer, Verb: verb, Vault: c.vault, Grant: c.grant}); !errors.Is(err, want) {
+				t.Errorf("%s, %s: %v; want %v", name, verb, err, want)
+			}
+		}
 		for _, verb := range []ledgerrpc.Verb{ledgerrpc.Charters, ledgerrpc.Vaults, ledgerrpc.Heads, ledgerrpc.Links, ledgerrpc.Accept, ledgerrpc.Certify, ledgerrpc.Segments,
 			ledgerrpc.Ask, ledgerrpc.Opine, ledgerrpc.Cases, ledgerrpc.Release, ledgerrpc.Released, ledgerrpc.Undo, ledgerrpc.Undone, ledgerrpc.Standing} {
 			if err := b.Ledgers.Admit(t.Context(), ledgerrpc.Request{Peer: c.peer, Verb: verb, Vault: c.vault}); err != nil {

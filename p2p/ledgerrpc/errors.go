@@ -101,6 +101,9 @@ var refusals = rpc.NewRefusals(
 	rpc.Row{Number: 61, Err: ledger.ErrSetting, Explain: true},
 	rpc.Row{Number: 64, Err: ledger.ErrQuorumLives, Explain: true},
 	rpc.Row{Number: 65, Err: ledger.ErrReleasing, Explain: true},
+	rpc.Row{Number: 66, Err: ledger.ErrUnwanted, Explain: true},
+	rpc.Row{Number: 67, Err: ledger.ErrPostponed, Explain: true},
+	rpc.Row{Number: 68, Err: ledger.ErrStep, Explain: true},
 )
 
 // head is what travels with a HeadError.

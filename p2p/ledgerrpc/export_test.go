@@ -60,6 +60,8 @@ func Messages(vault, name ident.CID, lane ident.PublicKey, grant ident.Signed) m
 		"key":                 keyRequest{Op: Key, Vault: vault, Nonce: nonce},
 		"key of a new vault":  keyRequest{Op: Key, Nonce: nonce},
 		"freeze":              vaultRequest{Op: Freeze, Vault: vault, Parts: []uint64{2000}},
+		"endorse":             vaultRequest{Op: Endorse, Vault: vault, Parts: []uint64{3000}},
+		"mandate":             vaultRequest{Op: Mandate, Vault: vault, Parts: []uint64{4000}},
 		"loss":                lossRequest{Op: Loss, Vault: vault, Nonce: nonce, Grant: grant},
 		"successions":         successionsRequest{Op: Successions, Vault: vault, From: 2},
 		"report":              vaultRequest{Op: Report, Vault: vault, Parts: []uint64{300}},

@@ -147,6 +147,14 @@ func (f *fake) Freeze(_ context.Context, vault ident.CID, successor ident.Signed
 	return f.word("freeze", vault.Bytes(), successor.Object), f.refuse
 }
 
+func (f *fake) Endorse(_ context.Context, vault ident.CID, m ledger.Motion) (ident.Signed, error) {
+	return f.word("endorse", vault.Bytes(), []byte(m.Draft.Step.Kind), m.Stale.Object), f.refuse
+}
+
+func (f *fake) FreezeFor(_ context.Context, vault ident.CID, successor ident.Signed) (ident.Signed, error) {
+	return f.word("mandate", vault.Bytes(), successor.Object), f.refuse
+}
+
 func (f *fake) Loss(_ context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 	return f.word("loss", vault.Bytes(), nonce[:]), f.refuse
 }
@@ -202,7 +210,7 @@ func (f *fake) Held(_ context.Context, vault ident.CID, nonce [16]byte, node ide
 func serve(t testing.TB, f *fake, l ledgerrpc.Limits, grant ident.Signed) *ledgerrpc.Member {
 	net := pipenet.New()
 	host := net.Host(key(1).Public())
-	ledgerrpc.Serve(host, ledgerrpc.Config{Reader: f, Voter: f, Witness: f, Placer: f, Auditor: f, Counter: f, Successor: f, Docket: f, Releaser: f, Undoer: f, Unread: f, Admit: f.Admit, Limits: l})
+	ledgerrpc.Serve(host, ledgerrpc.Config{Reader: f, Voter: f, Witness: f, Placer: f, Auditor: f, Counter: f, Successor: f, Endorser: f, Docket: f, Releaser: f, Undoer: f, Unread: f, Admit: f.Admit, Limits: l})
 	client := ledgerrpc.NewClient(net.Host(key(2).Public()), l)
 	t.Cleanup(func() {
 		client.Close()

@@ -67,6 +67,11 @@ func TestSignedAnswers(t *testing.T) {
 			f.word("key", nonce[:])},
 		"freeze": {func() (ident.Signed, error) { return m.Freeze(t.Context(), vault, object("next")) },
 			f.word("freeze", vault.Bytes(), object("next").Object)},
+		"endorse": {func() (ident.Signed, error) {
+			return m.Endorse(t.Context(), vault, ledger.Motion{Draft: ledger.Draft{Step: ledger.Step{Kind: ledger.StepRenew}}, Stale: object("stale")})
+		}, f.word("endorse", vault.Bytes(), []byte(ledger.StepRenew), object("stale").Object)},
+		"mandate": {func() (ident.Signed, error) { return m.FreezeFor(t.Context(), vault, object("next")) },
+			f.word("mandate", vault.Bytes(), object("next").Object)},
 		"loss": {func() (ident.Signed, error) { return m.Loss(t.Context(), vault, nonce) }, f.word("loss", vault.Bytes(), nonce[:])},
 	} {
 		got, err := c.ask()

@@ -165,7 +165,7 @@ func (noEvictions) Evicting(context.Context, ident.CID, eviction.Notice) error {
 // behind them end the reading.
 func script(t *testing.T, f *fake, p []byte) []uint64 {
 	var c catch
-	ledgerrpc.Serve(&c, ledgerrpc.Config{Reader: f, Voter: f, Witness: f, Placer: f, Auditor: f, Counter: f, Successor: f, Docket: f, Releaser: f, Undoer: f, Unread: f, Evictions: noEvictions{}, Admit: f.Admit})
+	ledgerrpc.Serve(&c, ledgerrpc.Config{Reader: f, Voter: f, Witness: f, Placer: f, Auditor: f, Counter: f, Successor: f, Endorser: f, Docket: f, Releaser: f, Undoer: f, Unread: f, Evictions: noEvictions{}, Admit: f.Admit})
 	s := &scripted{in: bytes.NewReader(p)}
 	c.handle(t.Context(), s)
 	var out []uint64
@@ -213,6 +213,8 @@ func TestStates(t *testing.T) {
 		"propose, huge body":       {frames(short("propose", 1, 1, 1<<40)), "[2]"},
 		"propose, garbage":         {append(frames(short("propose", 2, 2, 2)), 1, 2, 3, 4, 5, 6), "[2]"},
 		"propose, cut off":         {append(frames(short("propose", 2, 2, 2)), 1, 2, 3, 4, 5), "[]"},
+		"endorse, garbage":         {append(frames(short("endorse", 2)), 1, 2), "[2]"},
+		"mandate, huge":            {frames(short("mandate", 1<<21)), "[2]"},
 		"adopt":                    {append(frames(short("adopt", 2, 2)), 1, 2, 3, 4), "[0]"},
 		"adopt, adopt":             {append(append(frames(short("adopt", 1)), 1), frames(short("adopt", 0, 0))...), "[2]"},
 		"segments, no rows":        {append(frames(m["segments"]), make([]byte, 72)...), "[2]"},

@@ -9,7 +9,7 @@ import (
 	"holdfast/p2p/rpc"
 )
 
-// Config is what a member serves with. All of its fields but Limits, DrillBook, Changes, Evictions and OnRepair are needed.
+// Config is what a member serves with. All of its fields but Limits, Endorser, DrillBook, Changes, Evictions and OnRepair are needed.
 type Config struct {
 	Reader  Reader
 	Voter   Voter
@@ -19,6 +19,7 @@ type Config struct {
 	Counter Counter
 
 	Successor Successor
+	Endorser  Endorser
 	Docket    Docket
 	Releaser  Releaser
 	Undoer    Undoer
@@ -80,6 +81,8 @@ func (s *server) answer(ctx context.Context, x *rpc.Exchange, request []byte) er
 		return s.key(ctx, x, request)
 	case Freeze:
 		return s.freeze(ctx, x, request)
+	case Endorse, Mandate:
+		return s.byMembers(ctx, x, request)
 	case Loss:
 		return s.loss(ctx, x, request)
 	case Successions:
