@@ -65,7 +65,7 @@ func (c Charter) checkServers() error {
 		switch {
 		case !c.NamesServers() && !m.Certified.IsZero():
 			return invalid(LabelCharter, "a member's server needs version %d", CharterV3)
-		case c.NamesServers() && !m.Server().valid():
+		case c.NamesServers() && !m.Server().Valid():
 			return invalid(LabelCharter, "member %q names no server", m.Name)
 		case m.Vote == m.Certified:
 			return invalid(LabelCharter, "member %q votes with the key of its certificate", m.Name)

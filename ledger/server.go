@@ -51,7 +51,8 @@ func (s Server) asMember() Member {
 	return Member{Operator: s.Operator, Name: s.Name, Node: s.Node, Certified: s.Certified, Zone: s.Zone}
 }
 
-func (s Server) valid() bool {
+// Valid reports whether a charter may name the server.
+func (s Server) Valid() bool {
 	keys := []ident.PublicKey{s.Operator, s.Node, s.Certified}
 	distinct := s.Operator != s.Node && s.Operator != s.Certified && s.Node != s.Certified
 	described := validName(s.Name) && validName(s.Zone)
@@ -60,6 +61,15 @@ func (s Server) valid() bool {
 
 // validServers checks a list of servers: sorted by operator, none twice.
 func validServers(list []Server) bool {
-	wellFormed := !slices.ContainsFunc(list, func(s Server) bool { return !s.valid() })
+	wellFormed := !slices.ContainsFunc(list, func(s Server) bool { return !s.Valid() })
 	return wellFormed && len(list) <= MaxCandidates && ascending(list, Server.operator)
+}
+
+// Servers returns those of the members, and then the candidates.
+func (c Charter) Servers() []Server {
+	all := make([]Server, 0, len(c.Members)+len(c.Candidates))
+	for _, m := range c.Members {
+		all = append(all, m.Server())
+	}
+	return append(all, c.Candidates...)
 }

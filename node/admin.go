@@ -90,6 +90,7 @@ func (n *Node) adminHandler(g prometheus.Gatherer) http.Handler {
 	mux.HandleFunc("POST "+scrubPath, withKey(n.admin.key, n.serveScrub))
 	mux.HandleFunc("POST "+volumesPath, withKey(n.admin.key, n.serveVolumes))
 	mux.HandleFunc("POST "+usagePath, withKey(n.admin.key, n.serveUsage))
+	mux.HandleFunc("POST "+admissionPath, withKey(n.admin.key, atLeisure(n.serveAdmissions)))
 	mux.HandleFunc("POST "+networkPath, withKey(n.admin.key, atLeisure(n.serveNetworkOrder)))
 	mux.HandleFunc("POST "+evictPath, withKey(n.admin.key, atLeisure(n.serveEvict)))
 	if n.orders != nil {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,7 +56,7 @@ func passedErrors() []passed {
 		{"no-volume", nodeconfig.ErrNoVolume}, {"volume-taken", nodeconfig.ErrVolumeTaken}, {"main-volume", nodeconfig.ErrMainVolume}, {"volume-holds", nodeconfig.ErrVolumeHolds},
 		{"volume-away", nodeconfig.ErrVolumeAway}, {"volume-there", nodeconfig.ErrVolumeThere}, {"nowhere-to-move", nodeconfig.ErrNowhereToMove},
 		{"volume-exists", disk.ErrVolumeExists}, {"not-empty", nodeconfig.ErrNotEmpty}, {"config", nodeconfig.ErrConfig},
-	}, append(networkErrors(), evictErrors()...)...)
+	}, slices.Concat(networkErrors(), evictErrors(), admissionErrors())...)
 }
 
 // refuse answers with an error.

@@ -163,6 +163,9 @@ func (n *Node) obeyNetwork(ctx context.Context, o networkOrder) (a networkAnswer
 		if a.Target, err = n.keeper.Vote(o.Vote.Participant, o.Vote.Remove); err != nil {
 			return a, err
 		}
+		if err := n.noteRemoval(a.Target, o.Vote.Remove); err != nil {
+			return a, err
+		}
 		_ = n.keeper.Sync(ctx) // the vote is on disk, and spreads later too
 	case o.Ask:
 		synced := make(chan error, 1)

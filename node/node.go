@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/node/admission"
 	"holdfast/node/backupwatch"
 	"holdfast/node/catchup"
 	"holdfast/node/clock"
@@ -100,6 +101,7 @@ type Node struct {
 	logs        *upkeep.LogKeeper
 	released    *release.Follower
 	puller      *catchup.Puller
+	admitted    *nodeconfig.Watched[admission.Book]
 	revoked     *catchup.Revocations
 	holders     *shardrpc.Client // the shelves of others
 	auditing    *upkeep.Auditor
@@ -186,6 +188,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	n.policy.Changes = &n.changes
+	n.admitted = admission.Watch(n.dir, n.log)
 	n.openNetwork()
 	n.policy.Announce = func(ctx context.Context) error {
 		n.neighbours.Refresh()

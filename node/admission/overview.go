@@ -1,0 +1,188 @@
+package admission
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/p2p/followrpc"
+)
+
+// Overview says whose admission is missing. It rests on the nodes' unsigned word, and is only for people.
+type Overview struct {
+	Following bool       `cbor:"following"`          // some vault follows its operators
+	Waiting   []Waiting  `cbor:"waiting,omitempty"`  // sorted by name
+	Unseated  []Operator `cbor:"unseated,omitempty"` // have lost a vote, and do not answer
+}
+
+// Waiting is a server that some following vault does not name yet.
+type Waiting struct {
+	Server     ledger.Server `cbor:"server"`
+	AdmittedBy []Operator    `cbor:"by,omitempty"`
+	Vaults     int           `cbor:"vaults"`            // that do not name it
+	Lacking    int           `cbor:"lacking"`           // those of them without a quorum for it
+	Needed     int           `cbor:"needed"`            // further admissions, for the vault that lacks most
+	Missing    []Operator    `cbor:"missing,omitempty"` // members of those that have not admitted it, or do not answer
+}
+
+// Operator is one as people know it.
+type Operator struct {
+	Key    ident.PublicKey `cbor:"key"`
+	Name   string          `cbor:"name"`
+	Silent bool            `cbor:"silent,omitempty"`
+}
+
+// Report is the answer of one server.
+type Report struct {
+	Server ledger.Server
+	followrpc.Admissions
+}
+
+// Summarize returns the overview of the servers that have answered. Newcomers are those of them that wait
+// for admission even if no operator has admitted them yet.
+func Summarize(reports []Report, newcomers []ledger.Server) Overview {
+	circles := circlesOf(reports)
+	o := Overview{Following: len(circles) > 0}
+	for _, s := range applicants(reports, newcomers) {
+		if w := waitingOf(s, circles, reports); w.Vaults > 0 {
+			o.Waiting = append(o.Waiting, w)
+		}
+	}
+	slices.SortFunc(o.Waiting, func(a, b Waiting) int {
+		return cmp.Or(cmp.Compare(a.Server.Name, b.Server.Name), a.Server.Operator.Compare(b.Server.Operator))
+	})
+	for _, c := range circles {
+		for _, s := range c.Candidates {
+			answers := slices.ContainsFunc(reports, func(r Report) bool { return r.Server.Operator == s.Operator })
+			if !answers && slices.Contains(c.Unseated, s.Operator) {
+				o.Unseated = withOperator(o.Unseated, s, true)
+			}
+		}
+	}
+	return o
+}
+
+// applicants returns the servers that answer, and are newcomers or admitted by some operator. Members take in no other.
+func applicants(reports []Report, newcomers []ledger.Server) (all []ledger.Server) {
+	for _, r := range reports {
+		admitted := slices.ContainsFunc(reports, func(by Report) bool { return by.Admits(r.Server) })
+		if admitted || slices.ContainsFunc(newcomers, r.Server.Same) {
+			all = append(all, r.Server)
+		}
+	}
+	return all
+}
+
+// circlesOf returns each circle once, as its own members tell it.
+func circlesOf(reports []Report) (all []followrpc.Circle) {
+	distinct := map[string]followrpc.Circle{}
+	for _, r := range reports {
+		for _, c := range r.Circles {
+			if key := keyOf(c); slices.ContainsFunc(c.Endorsers, r.Server.Same) && c.Vaults > distinct[key].Vaults {
+				distinct[key] = c
+			}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(distinct)) {
+		all = append(all, distinct[key])
+	}
+	return all
+}
+
+func keyOf(c followrpc.Circle) string {
+	c.Vaults = 0
+	return string(wire.MustEncode(c))
+}
+
+func waitingOf(s ledger.Server, circles []followrpc.Circle, reports []Report) Waiting {
+	w := Waiting{Server: s}
+	for _, r := range reports {
+		if r.Admits(s) {
+			w.AdmittedBy = withOperator(w.AdmittedBy, r.Server, false)
+		}
+	}
+	for _, c := range circles {
+		named := slices.ContainsFunc(slices.Concat(c.Endorsers, c.Candidates), s.Same)
+		if !named && !slices.Contains(c.Declined, s.Operator) {
+			w.count(c, reports)
+		}
+	}
+	return w
+}
+
+// count adds the vaults of a circle that does not name the server.
+func (w *Waiting) count(c followrpc.Circle, reports []Report) {
+	w.Vaults += c.Vaults
+	needed := c.Quorum
+	missing := slices.Clone(w.Missing)
+	for _, m := range c.Endorsers {
+		i := slices.IndexFunc(reports, func(r Report) bool { return r.Server.Same(m) })
+		switch {
+		case m.Operator == w.Server.Operator: // its old server has no say
+		case i >= 0 && reports[i].Admits(w.Server):
+			needed--
+		default:
+			missing = withOperator(missing, m, i < 0)
+		}
+	}
+	if needed > 0 {
+		w.Lacking += c.Vaults
+		w.Needed = max(w.Needed, needed)
+		w.Missing = missing
+	}
+}
+
+// withOperator adds a server's operator to a list that is sorted by name, unless it is there.
+func withOperator(list []Operator, s ledger.Server, silent bool) []Operator {
+	if slices.ContainsFunc(list, func(o Operator) bool { return o.Key == s.Operator }) {
+		return list
+	}
+	list = append(list, Operator{Key: s.Operator, Name: s.Name, Silent: silent})
+	slices.SortStableFunc(list, func(a, b Operator) int { return cmp.Compare(a.Name, b.Name) })
+	return list
+}
+
+// Circles collects the circles of a node's vaults. The zero value is empty.
+type Circles struct{ distinct map[string]followrpc.Circle }
+
+// Add counts a vault, if it follows its operators.
+func (cs *Circles) Add(chain ledger.Chain) {
+	ch := chain.Current()
+	if !ch.Follows() {
+		return
+	}
+	c := followrpc.Circle{Quorum: ch.Quorum(), Candidates: ch.Candidates, Declined: ch.Declined}
+	for _, m := range ch.Members {
+		if chain.InBase(m) {
+			c.Endorsers = append(c.Endorsers, m.Server())
+		}
+	}
+	for _, s := range ch.Candidates {
+		if HasVoted(chain, s.Operator) {
+			c.Unseated = append(c.Unseated, s.Operator)
+		}
+	}
+	if cs.distinct == nil {
+		cs.distinct = map[string]followrpc.Circle{}
+	}
+	key := keyOf(c)
+	c.Vaults = cs.distinct[key].Vaults + 1
+	cs.distinct[key] = c
+}
+
+// Largest returns as many circles as a node tells, those with the most vaults first.
+func (cs *Circles) Largest() []followrpc.Circle {
+	all := slices.SortedFunc(maps.Values(cs.distinct), func(a, b followrpc.Circle) int { return cmp.Compare(b.Vaults, a.Vaults) })
+	return all[:min(len(all), followrpc.MaxCircles)]
+}
+
+// HasVoted reports whether any charter of a chain has given an operator a vote.
+func HasVoted(chain ledger.Chain, operator ident.PublicKey) bool {
+	return slices.ContainsFunc(chain.Since(chain.ID()), func(ch ledger.Charter) bool {
+		_, votes := ch.Member(operator)
+		return votes
+	})
+}
