@@ -223,6 +223,8 @@ func (n *Node) noteRemoval(target ident.PublicKey, remove bool) error {
 
 // admissions returns the operator's decisions as they are on disk now.
 func (n *Node) admissions() admission.Book {
-	n.admitted.Reload()
+	if n.admitted.Reload() {
+		n.successions.NoteSettings()
+	}
 	return n.admitted.Get()
 }

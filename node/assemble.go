@@ -24,6 +24,7 @@ import (
 	"holdfast/node/upkeep"
 	"holdfast/node/volume"
 	"holdfast/p2p"
+	"holdfast/p2p/followrpc"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
@@ -65,10 +66,10 @@ func (n *Node) assemble() {
 		return n.puller.Informed(p, vault)
 	})
 	l := &ledgerserver.Server{
-		Volume: n.volume, OnAccept: n.announce.Hurry, OnRelease: func(vault ident.CID) { n.released.Hurry(vault) },
+		Volume: n.volume, OnAccept: n.accepted, OnRelease: func(vault ident.CID) { n.released.Hurry(vault) },
 		Operator: n.operatorOf, Source: n.host.Source, Peers: n.host.Known, Policy: n.policy, Takeover: n.takeover,
 		OnBehindIn: func(vault ident.CID) { n.puller.HurryVault(vault) }, OnDamaged: func(vault ident.CID) { n.puller.Damaged(vault) },
-		OnCharter: func(vault ident.CID) { n.auditing.Hurry(vault) }, OnNews: n.onNews, Now: n.now, Meters: n.meters, Log: n.log,
+		OnCharter: n.charterChanged, OnNews: n.onNews, Now: n.now, Meters: n.meters, Log: n.log,
 		OnDiskError: n.noteDiskError,
 	}
 	n.rereads = upkeep.NewRereader(upkeep.RereaderConfig{
@@ -116,6 +117,7 @@ func (n *Node) assemble() {
 		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Endorser: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads, DrillBook: l, Changes: l, OnRepair: n.auditing.Request,
 		Evictions: evictionServer{n}, Admit: n.wakingAdmit(l.Admit), Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
 	})
+	followrpc.Serve(net, followServer{n.successions, n})
 	n.serveMailbox(net)
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newGauges(n.look))
 }
@@ -173,12 +175,13 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 	n.logs = n.logKeeper()
 	n.assembleDrain(l)
 	n.assembleEvictions()
+	n.assembleSuccessions(l, summaries)
 	n.volume.OnResume = func() {
 		n.reconciles.Trigger()
 		n.drains.Trigger()
 		n.puller.Hurry()
 		n.revoked.Hurry()
-		n.announce.Hurry()
+		n.accepted()
 	}
 }
 
@@ -246,6 +249,18 @@ func (n *Node) reader(ctx context.Context, vault ident.CID, node ident.PublicKey
 		return err
 	})
 	return h, err
+}
+
+// accepted is called when there may be vaults here that were not.
+func (n *Node) accepted() {
+	n.announce.Hurry()
+	n.successions.Hurry(ident.CID{})
+}
+
+// charterChanged is called when another charter of a vault has come into force.
+func (n *Node) charterChanged(vault ident.CID) {
+	n.auditing.Hurry(vault)
+	n.successions.Hurry(vault)
 }
 
 // hurryRepair has a vault's shards moved or rebuilt soon. A member that has not caught up does neither.

@@ -31,6 +31,7 @@ import (
 	"holdfast/node/policy"
 	"holdfast/node/release"
 	"holdfast/node/shardserver"
+	"holdfast/node/succession"
 	"holdfast/node/traffic"
 	"holdfast/node/upkeep"
 	"holdfast/node/usage"
@@ -101,6 +102,7 @@ type Node struct {
 	logs        *upkeep.LogKeeper
 	released    *release.Follower
 	puller      *catchup.Puller
+	successions *succession.Manager
 	admitted    *nodeconfig.Watched[admission.Book]
 	revoked     *catchup.Revocations
 	holders     *shardrpc.Client // the shelves of others
@@ -261,6 +263,8 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("drain volumes", n.drains.Run)
 	g.Go("follow releases", n.released.Run)
 	g.Go("catch up", n.puller.Run)
+	g.Go("observe absences", n.successions.RunObserver)
+	g.Go("drive successions", n.successions.RunDriver)
 	g.Go("learn charters", n.learner.Run)
 	g.Go("learn of revocations", n.revoked.Run)
 	n.runLoop(g, "free vault slots", volume.FreeSlotsEvery, func(ctx context.Context) error { return n.volume.FreeVaultSlots(ctx, n.policy.Listed) })
@@ -273,7 +277,11 @@ func (n *Node) Run(ctx context.Context) error {
 	n.runLoop(g, "send alerts", raiseEvery, n.sendAlerts, bg.AtOnce())
 	g.Go("follow the drain", n.drainer.Run)
 	g.Go("drain in part", n.giver.Load().Run)
-	n.runLoop(g, "reload policy files", watchEvery, n.policy.Reload)
+	noteSettings := n.watchSettings()
+	n.runLoop(g, "reload policy files", watchEvery, func(ctx context.Context) error {
+		defer noteSettings()
+		return n.policy.Reload(ctx)
+	})
 	g.Go("audit holders", n.auditing.Run)
 	g.Go("fetch own audit results", n.standing.Run)
 	g.Go("scrub volumes", n.scrub.Run)

@@ -58,6 +58,7 @@ type Puller struct {
 	mu       sync.Mutex
 	hurried  map[ident.CID]bool       // vaults in which something is missing here
 	damaged  map[ident.CID]bool       // vaults with a damaged release: true until all are asked for again
+	rushed   bool                     // the next run need not wait for the pause
 	ended    time.Time                // the last run
 	due      time.Time                // when the next one through all vaults begins
 	retry    time.Duration            // see pause
@@ -159,8 +160,8 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, round *members.
 	return t.left <= 0, late
 }
 
-// begin prepares a run through a vault.
-func (u *Puller) begin(ctx context.Context, vault ident.CID, round *members.Round) (t *vaultPull, charter ledger.Charter, err error) {
+// newPull returns a run through a vault that asks every member.
+func (u *Puller) newPull(ctx context.Context, vault ident.CID) (t *vaultPull, charter ledger.Charter, err error) {
 	t = &vaultPull{Puller: u, vault: vault, left: pullEntries, silent: map[ident.PublicKey]bool{}, took: map[ident.PublicKey]time.Duration{}}
 	t.told = map[toldAt]toldPage{}
 	err = u.Volume.Use(ctx, func(p *volume.Stores) (err error) {
@@ -171,6 +172,12 @@ func (u *Puller) begin(ctx context.Context, vault ident.CID, round *members.Roun
 	if err == nil {
 		t.nonce, err = members.NewNonce()
 	}
+	return t, charter, err
+}
+
+// begin prepares a run through a vault.
+func (u *Puller) begin(ctx context.Context, vault ident.CID, round *members.Round) (*vaultPull, ledger.Charter, error) {
+	t, charter, err := u.newPull(ctx, vault)
 	if err != nil {
 		return nil, charter, err
 	}
@@ -199,6 +206,7 @@ func limitOf(ctx context.Context, charter ledger.Charter, each time.Duration) (c
 type vaultPull struct {
 	*Puller
 	vault  ident.CID
+	share  time.Duration            // for one member, in place of limit; 0 for none
 	nonce  [16]byte                 // of the heads that are asked for
 	heads  []ident.Signed           // what members answered
 	spoke  []ident.PublicKey        // nodes that answered with heads
@@ -232,7 +240,7 @@ func (t *vaultPull) use(ctx context.Context, f func(*member.Store) error) error 
 // that answers at the last moment, without end, takes none of the others'.
 func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step func(context.Context, ledger.Member) error) {
 	for _, m := range charter.Members {
-		left := t.limit - t.took[m.Node]
+		left := cmp.Or(t.share, t.limit) - t.took[m.Node]
 		voter := members.Voter{Vault: t.vault, Vote: m.Vote}
 		if m.Node == t.Node || t.unchanged[m.Node] {
 			t.Lost.NoteSilence(voter, false)

@@ -62,6 +62,8 @@ func (u *Puller) tick(ctx context.Context) error {
 	now := u.Now()
 	u.mu.Lock()
 	all, rested, hurried := !now.Before(u.due), !now.Before(u.ended.Add(pullSoonest)), len(u.hurried) > 0
+	rested = rested || u.rushed
+	u.rushed = false
 	if all && rested {
 		u.due = now.Add(pullEvery) // Hurry may take it back during the run
 	}

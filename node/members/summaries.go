@@ -46,11 +46,12 @@ type listing struct {
 	err    error // the list is older than the round then
 }
 
-// Round is one pass through the vaults. What it says was answered after it began. A nil one has no summaries.
+// Round is one pass through the vaults. What it says was answered after it began, unless BeginWithin made it. A nil one has no summaries.
 type Round struct {
 	of     *Summaries
 	number int64
-	began  time.Time // by the wall clock, which counts a suspend
+	began  time.Time     // by the wall clock, which counts a suspend
+	reuses time.Duration // how old an answer from before it may be
 	missed atomic.Bool
 }
 
@@ -70,6 +71,24 @@ func (s *Summaries) Begin() *Round {
 	}
 	s.rounds++
 	return &Round{of: s, number: s.rounds, began: now}
+}
+
+// BeginWithin is Begin for a caller to whom answers up to some age are good enough.
+func (s *Summaries) BeginWithin(age time.Duration) *Round {
+	r := s.Begin()
+	if r != nil {
+		r.reuses = age
+	}
+	return r
+}
+
+// Answers reports whether a node has answered, if only with a refusal.
+func (r *Round) Answers(ctx context.Context, node ident.PublicKey) bool {
+	ctx, cancel := context.WithTimeout(ctx, AskLimit)
+	defer cancel()
+	_, err := r.list(ctx, node)
+	var refusal *rpc.Refusal
+	return err == nil || errors.As(err, &refusal)
 }
 
 // Of returns the summaries of a vault, by node, of the members that have this very charter in force.
@@ -108,7 +127,8 @@ func (r *Round) list(ctx context.Context, node ident.PublicKey) (ledger.Summarie
 	s.mu.Lock()
 	last, newest := *l, s.rounds
 	s.mu.Unlock()
-	if last.round < r.number {
+	isRecent := last.round > 0 && r.began.Sub(last.asked).Abs() < r.reuses
+	if last.round < r.number && !isRecent {
 		last.list, last.err = s.At(node).Summaries(ctx, last.list)
 		s.keep(node, l, newest, last)
 	}

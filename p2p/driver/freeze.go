@@ -22,10 +22,11 @@ type Frozen struct {
 
 // Freezing is how a driver has members freeze.
 type Freezing struct {
-	Ask   func(context.Context, ledger.Member) (ident.Signed, error) // shows a member the successor
-	Sync  func(context.Context) error                                // brings the driver's ledger up to the members'
-	Note  func([]poll.Answer[Frozen])                                // is told the answers of each round; may be nil
-	Limit time.Duration                                              // for fetching the starts, and for handing them on
+	Ask    func(context.Context, ledger.Member) (ident.Signed, error) // shows a member the successor
+	Sync   func(context.Context) error                                // brings the driver's ledger up to the members'
+	Note   func([]poll.Answer[Frozen])                                // is told the answers of each round; may be nil
+	Absent func(ledger.Member) bool                                   // see poll.Wait; may be nil
+	Limit  time.Duration                                              // for fetching the starts, and for handing them on
 }
 
 // freezeRounds bounds how often members are asked again because the owner's lane has moved.
@@ -76,7 +77,7 @@ func (drv Driver) Freeze(ctx context.Context, how Freezing) ([]ident.Signed, err
 // at least.
 func (drv Driver) askFreezes(ctx context.Context, how Freezing) ([]poll.Answer[Frozen], error) {
 	quorum := drv.Charter().Quorum()
-	wait := poll.Wait{Enough: quorum, Grace: poll.WriteGrace, Limit: poll.WriteLimit}
+	wait := poll.Wait{Enough: quorum, Grace: poll.WriteGrace, Limit: poll.WriteLimit, Absent: how.Absent}
 	answers := poll.Gather(ctx, drv.Charter().Members, wait, func(ctx context.Context, m ledger.Member) (Frozen, error) {
 		signed, err := how.Ask(ctx, m)
 		if err != nil {

@@ -31,6 +31,18 @@ func (c Client) Prepare(ctx context.Context, node ident.PublicKey, p Progress) e
 	return err
 }
 
+// Changed tells a node that the admissions of this one's operator have changed.
+func (c Client) Changed(ctx context.Context, node ident.PublicKey) error {
+	_, err := c.ask(ctx, node, request{Verb: verbChanged})
+	return err
+}
+
+// Leave hands a member a request to give up a vote.
+func (c Client) Leave(ctx context.Context, node ident.PublicKey, vault ident.CID, leave ident.Signed) error {
+	_, err := c.ask(ctx, node, request{Verb: verbLeave, Vault: vault, Leave: leave})
+	return err
+}
+
 func (c Client) ask(ctx context.Context, node ident.PublicKey, r request) (parts [][]byte, err error) {
 	pool := rpc.PoolTo(c.Opener, node, Protocol, rpc.Limits{}, nil)
 	defer pool.Close()

@@ -16,6 +16,8 @@ const Protocol = "follow/1"
 const (
 	verbAdmissions = "admissions"
 	verbPrepare    = "prepare"
+	verbChanged    = "changed"
+	verbLeave      = "leave"
 
 	maxAdmissions = 4 << 20 // bytes of the answer's part
 )
@@ -23,11 +25,12 @@ const (
 // MaxCircles is how many circles a node tells.
 const MaxCircles = 64
 
-// The refusals of prepare.
+// The refusals.
 var (
 	ErrNoLedger  = errors.New("the node does not keep that vault's ledger")
 	ErrPulling   = errors.New("the node has not pulled the whole ledger yet")
 	ErrUnwilling = errors.New("the node takes no vote now")
+	ErrNotKept   = errors.New("the request to leave was not stored")
 )
 
 // refusals is the table of docs/spec/protocol.md.
@@ -35,14 +38,19 @@ var refusals = rpc.NewRefusals(
 	rpc.Row{Number: 10, Err: ErrNoLedger},
 	rpc.Row{Number: 11, Err: ErrPulling},
 	rpc.Row{Number: 12, Err: ErrUnwilling, Explain: true},
+	rpc.Row{Number: 13, Err: ErrNotKept, Explain: true},
 )
 
 // Backend is a node's side of the protocol. It is safe for concurrent use.
 type Backend interface {
 	// Admissions returns the operator's decisions, and with circles those of the node's vaults.
-	Admissions(ctx context.Context, peer ident.PublicKey, circles bool) (Admissions, error)
+	Admissions(ctx context.Context, circles bool) Admissions
 	// Prepare returns nil once the node has as much of a ledger as the peer, and would take a vote.
 	Prepare(ctx context.Context, peer ident.PublicKey, p Progress) error
+	// Changed is told that the admissions of a peer's operator have changed.
+	Changed(peer ident.PublicKey)
+	// Leave stores a member's request to give up its vote.
+	Leave(ctx context.Context, vault ident.CID, request ident.Signed) error
 }
 
 // Progress says how far a member's ledger of a vault is.
@@ -85,9 +93,11 @@ func (a Admissions) valid() bool {
 }
 
 type request struct {
-	Verb     string   `cbor:"verb"`
-	Circles  bool     `cbor:"circles,omitempty"`
-	Progress Progress `cbor:"progress,omitzero"`
+	Verb     string       `cbor:"verb"`
+	Circles  bool         `cbor:"circles,omitempty"`
+	Progress Progress     `cbor:"progress,omitzero"`
+	Vault    ident.CID    `cbor:"vault,omitzero"`
+	Leave    ident.Signed `cbor:"leave,omitzero"`
 }
 
 type answer struct {

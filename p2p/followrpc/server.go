@@ -21,24 +21,27 @@ func (s server) answer(ctx context.Context, x *rpc.Exchange, frame []byte) error
 	if err := wire.Decode(frame, &r); err != nil {
 		return fmt.Errorf("%w: %w", rpc.ErrBadRequest, err)
 	}
+	var err error
 	switch r.Verb {
 	case verbAdmissions:
 		return s.admissions(ctx, x, r.Circles)
 	case verbPrepare:
-		if err := s.Prepare(ctx, x.Peer(), r.Progress); err != nil {
-			return err
-		}
-		return x.Answer(answer{})
+		err = s.Prepare(ctx, x.Peer(), r.Progress)
+	case verbChanged:
+		s.Changed(x.Peer())
+	case verbLeave:
+		err = s.Leave(ctx, r.Vault, r.Leave)
+	default:
+		err = fmt.Errorf("%w: no such verb", rpc.ErrBadRequest)
 	}
-	return fmt.Errorf("%w: no such verb", rpc.ErrBadRequest)
-}
-
-func (s server) admissions(ctx context.Context, x *rpc.Exchange, circles bool) error {
-	a, err := s.Admissions(ctx, x.Peer(), circles)
 	if err != nil {
 		return err
 	}
-	part, err := wire.Encode(a)
+	return x.Answer(answer{})
+}
+
+func (s server) admissions(ctx context.Context, x *rpc.Exchange, circles bool) error {
+	part, err := wire.Encode(s.Admissions(ctx, circles))
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,75 @@
+package succession
+
+import (
+	"cmp"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/member"
+)
+
+// planned is a step that this operator wants, and that the chain allows.
+type planned struct {
+	member.Wanted
+	wish member.Wish
+}
+
+// unseats reports whether a member loses its vote, and stays a holder.
+func (p planned) unseats() bool {
+	return p.Step.Kind == ledger.StepReplace || p.Step.Kind == ledger.StepDrop
+}
+
+// plan returns the steps that are due, the first choice first. Each admission is a step of its own here. Leaving are the
+// operators that ask to give up their votes. Spaces is asked only if a vote can be given.
+//
+// SPEC: A driver tries the steps in the order of this table, and candidates with more free space first.
+func (s situation) plan(leaving map[ident.PublicKey]bool, spaces func() map[ident.PublicKey]int64) (due []planned) {
+	for _, step := range s.conceivable() {
+		w := member.Wanted{Step: step, Leaves: leaving[step.Out]}
+		if wish, err := s.judge(w); err == nil && s.chain.CheckStep(step, s.now) == nil {
+			due = append(due, planned{Wanted: w, wish: wish})
+		}
+	}
+	if len(due) < 2 {
+		return due
+	}
+	free := spaces()
+	spaceOf := func(p planned) int64 {
+		if c, ok := s.chain.Current().Candidate(p.Step.In); ok {
+			return free[c.Node]
+		}
+		return -1 // a step without a candidate comes last among its kind
+	}
+	order := []ledger.StepKind{ledger.StepAdmit, ledger.StepMove, ledger.StepExpel, ledger.StepReplace, ledger.StepDrop, ledger.StepSeat}
+	slices.SortStableFunc(due, func(a, b planned) int {
+		return cmp.Or(cmp.Compare(slices.Index(order, a.Step.Kind), slices.Index(order, b.Step.Kind)), cmp.Compare(spaceOf(b), spaceOf(a)))
+	})
+	return due
+}
+
+// conceivable returns every step that names the book's servers, and the charter's members and candidates.
+func (s situation) conceivable() (steps []ledger.Step) {
+	ch := s.chain.Current()
+	for _, a := range s.book.Admitted {
+		kind := ledger.StepAdmit
+		if seat, votes := ch.Member(a.Operator); votes && !seat.Server().Same(a.Server) {
+			kind = ledger.StepMove
+		}
+		steps = append(steps, ledger.Step{Kind: kind, Servers: []ledger.Server{a.Server}})
+	}
+	for _, e := range s.book.Expelled {
+		steps = append(steps, ledger.Step{Kind: ledger.StepExpel, Out: e.Operator})
+	}
+	for _, m := range ch.Members {
+		steps = append(steps, ledger.Step{Kind: ledger.StepMove, Servers: []ledger.Server{m.Server()}}, ledger.Step{Kind: ledger.StepDrop, Out: m.Operator})
+	}
+	for _, c := range ch.Candidates {
+		steps = append(steps, ledger.Step{Kind: ledger.StepSeat, In: c.Operator})
+		for _, m := range ch.Members {
+			steps = append(steps, ledger.Step{Kind: ledger.StepExpel, Out: m.Operator, In: c.Operator})
+			steps = append(steps, ledger.Step{Kind: ledger.StepReplace, Out: m.Operator, In: c.Operator})
+		}
+	}
+	return steps
+}

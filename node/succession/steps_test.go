@@ -1,0 +1,292 @@
+//go:build slow
+
+package succession
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/member"
+	"holdfast/node/admission"
+	"holdfast/p2p/followrpc"
+	"holdfast/p2p/poll"
+)
+
+// replaceLimit is how long the replacement of a silent member may take.
+const replaceLimit = absentAfter + 2*rotation
+
+func TestEveryFounderIsReplaced(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		founders := s.running()
+		for range 5 {
+			s.welcome()
+		}
+		s.await("a sixth vote", 2*rotation, func() bool { return len(s.charter().Members) == 6 })
+		if ch := s.charter(); ch.Number != 3 || len(ch.Candidates) != 4 || !s.votes(s.shops[9]) {
+			t.Fatalf("one charter admits all, and the next seats the one with most room; %s", s.describe())
+		}
+		s.stays("nothing has changed", 2*rotation)
+		for _, n := range founders {
+			n.stop()
+			s.stays(n.Name+" has not been absent for long enough", absentAfter-time.Minute)
+			s.write()
+			s.await("the replacement of "+n.Name, 2*rotation, func() bool { return !s.votes(n) })
+			if !s.isCandidate(n) || !s.charter().Admits(n.Operator.Public()) {
+				t.Fatalf("%s has lost more than its vote", n.Name)
+			}
+			s.write()
+		}
+		s.stays("all members answer", 2*absentAfter)
+	})
+}
+
+// refuses checks that no driver gets a mandate for a step, whatever it plans.
+func (s *street) refuses(step ledger.Step) {
+	s.t.Helper()
+	d := must(s.driveOf(s.voters()[0]))
+	if _, err := d.mandate(s.t.Context(), planned{Wanted: member.Wanted{Step: step}}, nil); !errors.Is(err, poll.ErrNoQuorum) {
+		s.t.Fatalf("a motion to %s: %v", step.Kind, err)
+	}
+}
+
+func TestOnlyAQuorumAdmits(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		founders := s.running()
+		puppet, newcomer := s.join(), s.join()
+		s.admit(puppet, founders[:3])
+		s.stays("three of five have admitted the puppet", 2*rotation)
+		s.refuses(ledger.Step{Kind: ledger.StepAdmit, Servers: []ledger.Server{puppet.server()}})
+		s.admit(newcomer, founders[1:])
+		moved := newcomer.server()
+		moved.Zone = "elsewhere"
+		s.refuses(ledger.Step{Kind: ledger.StepAdmit, Servers: []ledger.Server{moved}})
+		s.await("the newcomer's vote", 3*rotation, func() bool { return s.votes(newcomer) })
+		if s.charter().Admits(puppet.Operator.Public()) {
+			t.Error("the puppet has come in with the newcomer")
+		}
+	})
+}
+
+func TestLastAdmissionCountsWithinSeconds(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		driver := s.shopOf(s.charter().Turn(s.now()).Driver.Node)
+		others := slices.DeleteFunc(s.running(), func(n *shop) bool { return n == driver })
+		newcomer := s.join()
+		for _, by := range []*shop{others[0], driver, others[1], others[2]} {
+			s.stays("a quorum has not admitted it yet", time.Minute)
+			by.admit(newcomer.server())
+		}
+		s.pass(10 * time.Second)
+		if !s.votes(newcomer) {
+			t.Error(s.describe())
+		}
+	})
+}
+
+func TestPresentMemberKeepsItsVote(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		out := s.shops[4].Operator.Public()
+		s.refuses(ledger.Step{Kind: ledger.StepDrop, Out: out})
+		s.refuses(ledger.Step{Kind: ledger.StepMove, Servers: []ledger.Server{s.shops[4].server()}})
+		newcomer := s.welcome()
+		s.await("the newcomer's vote", 3*rotation, func() bool { return s.votes(newcomer) })
+		s.refuses(ledger.Step{Kind: ledger.StepExpel, Out: out})
+	})
+}
+
+func TestAbsenceCountsOnlyTimeInContact(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		away := s.shops[4]
+		away.stop()
+		s.pass(absentAfter / 2)
+		s.jump(90 * day)
+		s.stays("only the clocks have jumped", absentAfter/8)
+		s.shops[3].stop()
+		s.pass(2 * absentAfter)
+		s.shops[3].start()
+		s.stays("there was no quorum", absentAfter/8)
+		s.refuses(ledger.Step{Kind: ledger.StepDrop, Out: away.Operator.Public()})
+		for _, n := range s.running() {
+			n.stop()
+			n.start()
+		}
+		s.pass(absentAfter / 2)
+		for _, n := range s.running() {
+			if w, _ := n.manager.presences.get(s.vault); s.votes(away) && w.of(away.server(), true).Due == 0 {
+				t.Errorf("%s has forgotten the absence at its restart", n.Name)
+			}
+		}
+		s.await("the drop", rotation, func() bool { return !s.votes(away) })
+	})
+}
+
+func TestAbsentMemberServesBeforeItVotesAgain(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		away := s.shops[0]
+		away.stop()
+		s.await("the drop", replaceLimit, func() bool { return !s.votes(away) })
+		s.write()
+		away.start()
+		s.stays("it has only just come back", absentAfter/servePart-time.Minute)
+		s.refuses(ledger.Step{Kind: ledger.StepSeat, In: away.Operator.Public()})
+		s.await("its return", 2*rotation, func() bool { return s.votes(away) })
+		s.shops[1].stop()
+		s.write()
+	})
+}
+
+func TestRebuiltNodeIsANewServer(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		n, old := s.shops[0], s.shops[0].server()
+		s.admit(n, s.shops)
+		s.rebuild(n)
+		s.stays("saved keys give no vote", replaceLimit)
+		s.refuses(ledger.Step{Kind: ledger.StepMove, Servers: []ledger.Server{n.server()}})
+		s.admit(n, s.shops)
+		s.await("the vote of the new server", 2*rotation, func() bool { return s.votes(n) })
+		s.shops[1].admit(old)
+		back := member.Wanted{Step: ledger.Step{Kind: ledger.StepMove, Servers: []ledger.Server{old}}}
+		if _, err := s.shops[1].manager.situation(s.chainOf(s.vault)).judge(back); err == nil {
+			t.Error("an old admission brings back the server that was replaced")
+		}
+		s.shops[1].stop()
+		s.write()
+	})
+}
+
+func TestRemovedOperatorIsExpelled(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		founders, out := s.running(), s.shops[0]
+		for _, n := range founders[1:] {
+			n.expel(out)
+		}
+		s.stays("three members would be too few", 2*rotation)
+		newcomer := s.welcome()
+		s.await("the expulsion", 3*rotation, func() bool { return !s.charter().Admits(out.Operator.Public()) })
+		if !s.votes(newcomer) {
+			t.Error(s.describe())
+		}
+		s.stays("it is out", replaceLimit)
+		s.write()
+	})
+}
+
+func TestDrainingMemberLeaves(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		n := s.shopOf(s.charter().Turn(s.now().Add(2 * turn)).Driver.Node)
+		n.drain()
+		s.pass(time.Minute)
+		if s.votes(n) {
+			t.Fatal("it has not left in another member's turn")
+		}
+		s.stays("it still drains", replaceLimit)
+	})
+}
+
+func TestCandidateWithoutRoomOrAdmissionGetsNoVote(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		n := s.welcome()
+		n.full.Store(true)
+		s.await("its admission", 2*rotation, func() bool { return s.isCandidate(n) })
+		s.stays("it has no room", 2*rotation)
+		if _, err := s.shops[0].manager.Wants(t.Context(), s.chainOf(s.vault), member.Wanted{Step: ledger.Step{Kind: ledger.StepSeat, In: n.Operator.Public()}}); !errors.Is(err, followrpc.ErrUnwilling) {
+			t.Errorf("an endorser does not ask the candidate: %v", err)
+		}
+		for _, by := range s.shops[:2] {
+			by.book.Store(&admission.Book{Former: []ledger.Server{n.server()}})
+		}
+		n.full.Store(false)
+		s.stays("two of five have withdrawn its admission", 2*rotation)
+	})
+}
+
+func TestNextDriverFinishesAFreeze(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		newcomer := s.join()
+		d, successor := s.mandateFor(newcomer)
+		s.freeze(s.voters(), successor)
+		s.shopOf(d.Self.Node).stop()
+		for _, n := range s.running() {
+			n.book.Store(&admission.Book{}) // the mandate is not judged again
+		}
+		s.jump(3 * day)
+		s.await("the end of the freeze", rotation, func() bool { return s.charter().Number > 1 })
+		if _, ok := s.chainOf(s.vault).At(successor.CID()); !ok {
+			t.Errorf("the mandate was not finished; %s", s.describe())
+		}
+	})
+}
+
+func TestHoardedMandateEndsInARenewal(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		_, successor := s.mandateFor(s.join())
+		for _, n := range s.running() {
+			n.book.Store(&admission.Book{})
+		}
+		s.jump(ledger.MandateLife - time.Second)
+		s.freeze(s.voters()[:2], successor)
+		s.jump(time.Minute)
+		s.await("the end of the freeze", 2*rotation, func() bool { return s.charter().Number > 1 })
+		if ch := s.charter(); ch.Mandate.Step.Kind != ledger.StepRenew {
+			t.Error(s.describe())
+		}
+		s.write()
+	})
+}
+
+// A driver stops when the members have the certificate, and before it has handed them the acks.
+func TestCertifiedSuccessorIsCompleted(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		d, successor := s.mandateFor(s.join())
+		s.freeze(s.voters(), successor)
+		var freezes []ident.Signed
+		for _, m := range d.charter.Members[:d.charter.Quorum()] {
+			freezes = append(freezes, must(d.At(m.Node).FreezeFor(t.Context(), s.vault, successor)))
+		}
+		e, link, err := d.entryFor(t.Context(), successor, freezes)
+		check(err)
+		must(d.driver().Offer(d.writer(), e, link).RunAt(t.Context(), d.turn.Attempt)) // and announces nothing
+		s.await("the successor", rotation, func() bool { return s.charter().Number > 1 })
+		if links := s.chainOf(s.vault).Successions(); links[0].Entry.CID() != e.CID() {
+			t.Error("another entry has taken the place of a final one")
+		}
+	})
+}
+
+func TestOutsiderMakesNoNodePull(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		outsider := s.join()
+		err := outsider.manager.Nodes.Prepare(t.Context(), s.shops[0].Node.Public(), followrpc.Progress{Vault: s.vault, Charter: 9, Entries: 9})
+		if !errors.Is(err, followrpc.ErrUnwilling) {
+			t.Errorf("an outsider asks a member: %v", err)
+		}
+		err = s.shops[0].manager.Nodes.Prepare(t.Context(), outsider.Node.Public(), followrpc.Progress{Vault: s.vault, Charter: 1})
+		if !errors.Is(err, followrpc.ErrNoLedger) {
+			t.Errorf("a member asks an outsider: %v", err)
+		}
+	})
+}
+
+func TestWordsForTakenKeysAreLeftOut(t *testing.T) {
+	ch := ledger.Charter{Members: []ledger.Member{{Operator: ident.PublicKey{1}, Vote: ident.PublicKey{2}}}}
+	word := func(n byte, vote ident.PublicKey) offeredKey {
+		return offeredKey{vote: vote, proof: ledger.KeyProof{Word: ident.Signed{Object: []byte{n}}}}
+	}
+	offered := []offeredKey{word(0, ident.PublicKey{2}), word(1, ident.PublicKey{3}), word(2, ident.PublicKey{3})}
+	var chosen []byte
+	for range 64 {
+		words := distinctKeys(offered, ch, ledger.Server{})
+		if len(words) != 1 {
+			t.Fatalf("%d words", len(words))
+		}
+		chosen = append(chosen, words[0].Word.Object...)
+	}
+	slices.Sort(chosen)
+	if chosen = slices.Compact(chosen); !slices.Equal(chosen, []byte{1, 2}) {
+		t.Errorf("the lot has chosen %v", chosen)
+	}
+}
