@@ -59,7 +59,7 @@ func (n *Node) serveFixedSeats(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	err := n.eachChain(r.Context(), func(chain ledger.Chain) {
-		if isFixed(chain, leaving, n.now()) {
+		if !chain.Current().Follows() && isFixed(chain, leaving, n.now()) {
 			vaults = append(vaults, chain.ID().String())
 		}
 	})
@@ -90,7 +90,7 @@ func AskFixedSeats(ctx context.Context, dir string) (vaults []string, _ error) {
 // admitted, and those that have left the network as removed.
 func isShut(chain ledger.Chain, participants []network.Participant, now time.Time) bool {
 	next := chain.Current()
-	if len(next.Guardians) > 0 {
+	if len(next.Guardians) > 0 || next.Follows() {
 		return false
 	}
 	next.Members, next.Admitted = slices.Clone(next.Members), append(slices.Clone(next.Admitted), stranger())

@@ -59,6 +59,7 @@ func (s *Server) leavingRows(p leaving.Progress) (concern, []concern) {
 	for _, w := range p.Waits[:min(len(p.Waits), pageRows)] {
 		key := map[leaving.Cause]string{
 			leaving.OwnerReplaces: "leave_owner_replaces", leaving.OwnerAdds: "leave_owner_adds", leaving.Nodes: "leave_nodes",
+			leaving.MembersReplace: "leave_members_replace", leaving.OperatorsAdmit: "leave_operators_admit",
 		}[w.For]
 		rows = append(rows, concern{Tone: still, Text: say(cmp.Or(key, "leave_other"), "owner", ownerOf(w.Vault))})
 	}

@@ -46,7 +46,9 @@ func lossesIn(report drain.StopReport, waits []Wait) (all []Loss) {
 		l := Loss{Vault: w.Vault}
 		if i := slices.IndexFunc(report.Vaults, func(v drain.StopVault) bool { return v.Vault == w.ID }); i >= 0 {
 			v := report.Vaults[i]
-			switch l.Stops = w.For == OwnerReplaces && v.Up < v.Quorum; {
+			needsVote := slices.Contains([]Cause{OwnerReplaces, MembersReplace, OperatorsAdmit}, w.For)
+			l.Stops = needsVote && v.Up < v.Quorum
+			switch {
 			case v.Member && v.Segments == 0 && v.Unknown == "" && v.Logs == 0:
 				l.Harm = None
 			case v.Spare == nil || v.Logs > 0: // the newest writes to buckets are not counted

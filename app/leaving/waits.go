@@ -23,10 +23,12 @@ type Cause int
 
 // The causes.
 const (
-	OwnerReplaces Cause = iota + 1 // the node still votes
-	OwnerAdds                      // the other operators have no room for its data
-	Nodes                          // the other nodes are taking over its data
-	Other                          // see Wait.Detail
+	OwnerReplaces  Cause = iota + 1 // the node still votes
+	OwnerAdds                       // the other operators have no room for its data
+	Nodes                           // the other nodes are taking over its data
+	Other                           // see Wait.Detail
+	MembersReplace                  // the node still votes in a vault that follows its operators
+	OperatorsAdmit                  // such a vault lacks an operator for the node's vote or data
 )
 
 // Wait is one thing that a vault still needs the node for.
@@ -85,11 +87,23 @@ func Behind(obstacle string, waits []Wait) []Wait {
 // Waits lists what the vaults need a leaving node for, its votes first.
 func Waits(d drain.Status, o Owners) (all []Wait) {
 	for _, id := range d.VotesIn {
-		all = append(all, Wait{Vault: Vault{id, o[id]}, For: OwnerReplaces})
+		w := Wait{Vault: Vault{id, o[id]}, For: OwnerReplaces}
+		switch {
+		case slices.Contains(d.NoSuccessor, id):
+			w.For = OperatorsAdmit
+		case slices.Contains(d.Following, id):
+			w.For = MembersReplace
+		}
+		all = append(all, w)
 	}
 	for _, v := range d.Vaults {
 		w := Wait{Vault: Vault{v.Vault, o[v.Vault]}, Shards: v.Shards, Bytes: v.Bytes}
+		follows := slices.Contains(d.Following, v.Vault)
 		switch {
+		case v.NoRoom && slices.Contains(d.NoSuccessor, v.Vault): // the same admission answers both
+			continue
+		case v.NoRoom && follows:
+			w.For = OperatorsAdmit
 		case v.NoRoom && slices.Contains(d.VotesIn, v.Vault): // the same change answers both
 			continue
 		case v.NoRoom:

@@ -95,6 +95,9 @@ type Status struct {
 	VotesIn []string `json:"votes_in,omitempty"` // the vaults that Voting counts
 	CutsOff []string `json:"cuts_off,omitempty"` // once it is done: operators of nodes that would have no relay without this one
 
+	Following   []string `json:"following,omitempty"`    // the vaults that follow their operators
+	NoSuccessor []string `json:"no_successor,omitempty"` // those of them whose members can neither drop this node's vote nor pass it on
+
 	handsOver bool // see handover.go
 }
 
@@ -184,6 +187,8 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 		done.handsOver, done.Without, done.CutsOff = s.handsOver, s.Without, d.stranded(ctx, before)
 		if s.Voting > done.Voting || !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.chain.IsZero() }) {
 			done.Voting, done.VotesIn = s.Voting, s.VotesIn
+			done.Following = s.Following
+			done.NoSuccessor = s.NoSuccessor
 		}
 		d.again = d.again.Add(doneEvery)
 		d.set(&done)
@@ -283,6 +288,7 @@ func (d *Drainer) count(ctx context.Context, since time.Time, before *Status) (*
 			if _, votes := v.chain.Current().MemberByNode(d.Keys.Cert.Node); votes {
 				s.Voting, s.VotesIn = s.Voting+1, append(s.VotesIn, v.Vault)
 			}
+			s.noteFollowing(v.chain, d.Keys.Cert.Operator, d.Now())
 			v.NoRoom = v.Shards > 0 && !roomWithout(v.chain, d.Keys.Cert.Operator)
 		}
 		s.Vaults = append(s.Vaults, v)

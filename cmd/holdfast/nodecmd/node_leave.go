@@ -26,8 +26,9 @@ func nodeLeave(a *cli.App) *cobra.Command {
 	var names []string
 	c := &cobra.Command{
 		Use: "leave", Short: "leave the network, and wait until the node can be switched off", Args: cli.Exactly(0),
-		Long: "The node drains: it accepts no new shards, and keeps serving while other nodes take over. The owners\n" +
-			"of its vaults are told at their next backup, status or watch, with the command that replaces it.\n" +
+		Long: "The node drains: it accepts no new shards, and keeps serving while other nodes take over.\n" +
+			"In a vault that follows its operators, the other members take over its vote. The owners of other\n" +
+			"vaults are told at their next backup, status or watch, with the command that replaces it.\n" +
 			"This command says what the node waits for, and ends once no vault needs its shards or its votes,\n" +
 			"and no other node needs it as its only relay.\n" +
 			"If an owner has not answered by the end of the notice, it says what that vault would lose, and\n" +
@@ -155,7 +156,8 @@ func (r *leaveReport) end(ctx context.Context, d drain.Status) error {
 }
 
 func (r *leaveReport) sayNotice(d drain.Status) {
-	if ends := d.Since.Add(r.notice); r.Clock().Before(ends) && len(leaving.Unanswered(leaving.Waits(d, r.owners))) > 0 {
+	needsOwner := func(w leaving.Wait) bool { return !slices.Contains(d.Following, w.ID) }
+	if ends := d.Since.Add(r.notice); r.Clock().Before(ends) && slices.ContainsFunc(leaving.Unanswered(leaving.Waits(d, r.owners)), needsOwner) {
 		r.Say("the owners have a notice of %s, until %s; after that, this command says how to go without a vault whose owner has not answered",
 			prose.FormatSpan(r.notice), typed.FormatTime(ends))
 	}
@@ -221,10 +223,12 @@ func awaited(d drain.Status, o leaving.Owners, obstacle string) (lines []string)
 	for _, w := range leaving.Behind(obstacle, leaving.Waits(d, o)) {
 		shards := fmt.Sprintf("%s (%s)", prose.Plural(int(w.Shards), "shard"), prose.FormatSize(w.Bytes))
 		lines = append(lines, vaultName(w.ID, o)+": "+map[leaving.Cause]string{
-			leaving.OwnerReplaces: "waiting for its owner to replace this node as a member; the owner's next backup or status shows how",
-			leaving.OwnerAdds:     "waiting for its owner to bring in another operator for " + shards,
-			leaving.Nodes:         "waiting for the other nodes to take over " + shards,
-			leaving.Other:         w.Detail,
+			leaving.OwnerReplaces:  "waiting for its owner to replace this node as a member; the owner's next backup or status shows how",
+			leaving.OwnerAdds:      "waiting for its owner to bring in another operator for " + shards,
+			leaving.MembersReplace: "waiting for the other members to take over this node's vote",
+			leaving.OperatorsAdmit: "waiting for the operators to admit a newcomer in this node's place, each with holdfast network admit NAME",
+			leaving.Nodes:          "waiting for the other nodes to take over " + shards,
+			leaving.Other:          w.Detail,
 		}[w.For])
 	}
 	if len(lines) > mostAwaited {
