@@ -22,6 +22,15 @@ func (s *Store) Leave(vault ident.CID) error {
 	return v.keepLeave(request)
 }
 
+// KeepLeave verifies and stores another member's request to leave.
+func (s *Store) KeepLeave(vault ident.CID, request ident.Signed) error {
+	v, err := s.voting(vault)
+	if err != nil {
+		return err
+	}
+	return v.keepLeave(request)
+}
+
 // Leaves returns by operator the requests to leave that stand: this member's own, and those that it was shown.
 func (s *Store) Leaves(vault ident.CID) (map[ident.PublicKey]ident.Signed, error) {
 	v, err := s.vault(vault)

@@ -15,19 +15,19 @@ import (
 var ErrOvertaken = errors.New("an entry of an interrupted run came first")
 
 // offerAgain prepares a certified entry for further acks or votes.
-func (drv Driver) offerAgain(signer Signer, e ledger.Entry, link ledger.Link) *Offering {
+func (drv Driver) offerAgain(signer ledger.Writer, e ledger.Entry, link ledger.Link) *Offering {
 	return &Offering{drv: drv, signer: signer, entry: e, link: ledger.Link{V: 1, Entry: link.Entry, Body: link.Body}}
 }
 
 // CheckFinal returns nil if a quorum acknowledges the certificate of a link now.
 func (drv Driver) CheckFinal(ctx context.Context, e ledger.Entry, link ledger.Link) error {
-	_, err := drv.offerAgain(nil, e, link).again(ctx, link.Cert)
+	_, err := drv.offerAgain(ledger.Writer{}, e, link).again(ctx, link.Cert)
 	return err
 }
 
 // DecideLater has the voters decide a certified entry at a later attempt, and returns its link with their acks.
 // With the request of a rescue they reaffirm it.
-func (drv Driver) DecideLater(ctx context.Context, signer Signer, link ledger.Link, rescue ident.CID) (ledger.Link, error) {
+func (drv Driver) DecideLater(ctx context.Context, signer ledger.Writer, link ledger.Link, rescue ident.CID) (ledger.Link, error) {
 	e, cert, err := drv.Chain().Verify(link)
 	if err != nil {
 		return ledger.Link{}, err

@@ -33,7 +33,7 @@ type Offering struct {
 	Optional bool
 
 	drv     Driver
-	signer  Signer
+	signer  ledger.Writer
 	entry   ledger.Entry
 	link    ledger.Link // without certificate
 	attempt int64
@@ -54,7 +54,7 @@ type Offering struct {
 
 // Offer prepares an entry, whose link has its body and no certificate. It begins where the driver has left
 // the height, if it gave up an entry there.
-func (drv Driver) Offer(signer Signer, e ledger.Entry, link ledger.Link) *Offering {
+func (drv Driver) Offer(signer ledger.Writer, e ledger.Entry, link ledger.Link) *Offering {
 	o := &Offering{drv: drv, signer: signer, entry: e, link: link, acks: drv.Memory.proofs[e.Prev]}
 	if b, ok := drv.Memory.begun[e.Lane]; ok && b.height == e.Height {
 		o.attempt = b.attempt

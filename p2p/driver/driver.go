@@ -59,22 +59,3 @@ type Peer interface {
 	ledgerrpc.Voter
 	ledgerrpc.Witness
 }
-
-// Signer signs what a lane's writer sends to the members.
-type Signer interface {
-	SignAttempt(ledger.Attempt) (ident.Signed, error)
-	SignProposal(ledger.Proposal) (ident.Signed, error)
-}
-
-// LaneKey is the Signer of a device or the owner, in its own lane.
-type LaneKey struct{ Key ident.PrivateKey }
-
-// SignAttempt implements Signer.
-func (k LaneKey) SignAttempt(a ledger.Attempt) (ident.Signed, error) {
-	return ledger.SignAttempt(k.Key, a)
-}
-
-// SignProposal implements Signer.
-func (k LaneKey) SignProposal(p ledger.Proposal) (ident.Signed, error) {
-	return ledger.SignProposal(k.Key, p)
-}

@@ -54,7 +54,7 @@ func TestHopelessEntryIsGivenUpWhateverALiarSays(t *testing.T) {
 				answers = append(answers, poll.Answer[ident.Signed]{Member: v.Charter.Members[i], Err: refusal})
 			}
 			drv := Driver{Ledger: unbound{bare{charter: v.Charter}, v.Members}, Memory: &Memory{}}
-			o := drv.Offer(LaneKey{v.Owner}, entry, ledger.Link{})
+			o := drv.Offer(ledger.LaneWriter(v.Owner), entry, ledger.Link{})
 			if err := o.retry(t.Context(), poll.TooFew(answers, 0, v.Charter.Quorum())); !errors.Is(err, ErrGivenUp) {
 				t.Errorf("the entry is not given up: %v", err)
 			}

@@ -83,7 +83,7 @@ func (rep *Replica) offer(ctx context.Context, key ident.PrivateKey, signed iden
 	if err != nil {
 		return Final{}, fmt.Errorf("offer entry: %w", err)
 	}
-	o := rep.Driver().Offer(driver.LaneKey{Key: key}, e, ledger.Link{V: 1, Entry: signed, Body: body})
+	o := rep.Driver().Offer(ledger.LaneWriter(key), e, ledger.Link{V: 1, Entry: signed, Body: body})
 	// What keeps members from an old entry of the owner, like a freeze or a limit, may end only with his next one.
 	o.Optional = resumed && e.Lane == rep.charter.Owner
 	if resumed && e.Kind == ledger.KindSnapshot && !rep.held(ctx, e, body) {

@@ -6,7 +6,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/p2p/driver"
 )
 
 // The head of the owner's lane can be certified while too few members acknowledge it: they have
@@ -62,7 +61,7 @@ func (rep *Replica) DecideAgain(ctx context.Context, owner ident.PrivateKey, res
 		rep.charter = whole.Electorate(head.Entry)
 		rescue = ident.CID{}
 	}
-	final, err := rep.Driver().DecideLater(ctx, driver.LaneKey{Key: owner}, link, rescue)
+	final, err := rep.Driver().DecideLater(ctx, ledger.LaneWriter(owner), link, rescue)
 	rep.charter = whole
 	switch {
 	case err != nil:
