@@ -64,6 +64,9 @@ func TestFiveShops(t *testing.T) {
 			t.Errorf("%s has %d of %d files back: %v", name, same.Files, treeFiles, err)
 		}
 	}
+	for _, name := range []string{"books", "cafe", "grocer"} { // they have only rehearsed a recovery
+		h.tills[name] = lost[name]
+	}
 	h.comeBack(lost["bakery"], comeback)
 }
 
@@ -146,9 +149,12 @@ func (h *highStreet) typeAll(page []prompt) {
 func (h *highStreet) fill(shop string, p prompt) []string {
 	var args []string
 	for _, arg := range p.args {
+		if arg == "FINGERPRINT" {
+			arg = h.fingerprintOf(p.args[2])
+		}
 		args = append(args, h.tills[shop].own(strings.ReplaceAll(arg, "CODE", h.codes[shop])))
 	}
-	if p.is("setup") || p.is("vault", "change") {
+	if p.is("setup") || p.is("network", "admit") {
 		args = append(args, "--yes")
 	}
 	if p.is("setup") {
@@ -159,19 +165,18 @@ func (h *highStreet) fill(shop string, p prompt) []string {
 	return args
 }
 
+// fingerprintOf returns what a shop reads to the others.
+func (h *highStreet) fingerprintOf(shop string) string {
+	pattern := regexp.MustCompile(`\w{4}(-\w{4}){4}`)
+	return pattern.FindString(h.tills[shop].runUntil(func(a answer) bool { return pattern.MatchString(a.text()) }, "network", "status").text())
+}
+
 // enter types a command. As the page says, it is repeated while it fails for want of an answer from other shops.
 func (h *highStreet) enter(shop string, p prompt) answer {
-	m := h.tills[shop]
-	if p.is("vault", "change") {
-		m.runUntil(func(a answer) bool { return strings.Contains(a.out, `"kind":"leaves"`) }, "status", "--json")
-	}
-	return m.runUntil(func(a answer) bool {
-		const failed, belowTarget, noNetwork, outOfReach = 1, 4, 20, 21
-		switch a.code {
-		case 0:
+	return h.tills[shop].runUntil(func(a answer) bool {
+		const belowTarget, noNetwork, outOfReach = 4, 20, 21
+		if a.code == 0 {
 			return isDone(p, a)
-		case failed:
-			return !p.is("vault", "change") // the newcomer has not answered
 		}
 		return !slices.Contains([]int{belowTarget, noNetwork, outOfReach}, a.code)
 	}, h.fill(shop, p)...)
@@ -179,11 +184,8 @@ func (h *highStreet) enter(shop string, p prompt) answer {
 
 // isDone reports whether an answer shows what the page has a person wait for.
 func isDone(p prompt, a answer) bool {
-	switch {
-	case p.is("network", "status"):
+	if p.is("network", "status") {
 		return strings.Contains(a.out, "all 5 operators can be reached") && strings.Count(a.out, " by relay ") >= 2
-	case p.is("status"):
-		return strings.Contains(a.text(), "holdfast vault change --follow-network")
 	}
 	return true
 }
