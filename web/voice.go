@@ -132,7 +132,7 @@ func (v *voice) funcs(root string) template.FuncMap {
 		"plain": func(key string, pairs ...any) string { return v.text(say(key, pairs...)) },
 		"words": v.html, "text": v.text, "list": v.list, "span": v.span, "time": v.time, "day": v.day,
 		"size": webpage.Size, "name": foreign, "cause": plainly, "count": func(n int64) int { return int(n) },
-		"days": daysOf, "purpose": purposeOf, "todo": sayTodo, "byKind": byKind, "failure": sayCause, "whole": plainlyWhole,
+		"days": daysOf, "seconds": exactSeconds, "purpose": purposeOf, "todo": sayTodo, "byKind": byKind, "failure": sayCause, "whole": plainlyWhole,
 		"fields": func(w invite.Words) []string { return strings.Fields(string(w)) },
 	}
 }

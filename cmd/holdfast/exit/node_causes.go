@@ -62,7 +62,7 @@ func nodeCauses() []nodeCause {
 		{identity.ErrDamagedKey, Config, hintRestoreFile},
 		{identity.ErrDamagedCertificate, Failed, hintRestoreFile},
 		{member.ErrUnreadable, Failed, "if this began with an upgrade, run the earlier version. Otherwise move member.db away: " +
-			"the node rebuilds it, and votes again once each vault's owner has run holdfast vault change --renew --phrase-file KIT"},
+			"the node rebuilds it. Vaults that follow their operators give it a new vote key, and the others' owners run holdfast vault change --renew --phrase-file KIT"},
 		{p2p.ErrConfig, Config, "correct the addresses or the name of the network in node.toml"},
 		{p2p.ErrUnreachable, Network, "check `bootstrap` in node.toml, and that those nodes are up"},
 	}

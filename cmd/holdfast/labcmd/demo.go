@@ -34,12 +34,12 @@ func DemoCommand(a *cli.App) *cobra.Command {
 	var size platformSize
 	c := &cobra.Command{
 		Use: "demo [PATH]", Short: "demonstrate backup, failures and recovery on this machine", GroupID: cli.GroupTry, Args: cli.Between(0, 1),
-		Long: "Starts 8 nodes of 8 operators as real processes and backs up PATH (default: the Go toolchain's\n" +
-			"source, or sample files where Go is not installed). An administrator with the recovery words then\n" +
-			"tries to delete everything, two nodes are wiped during a restore, two more are killed, and the\n" +
-			"owner's machine and recovery kit are destroyed. Two of three guardians recover the vault on a\n" +
-			"new machine, and every file is compared. The demo takes under a minute, uses only this machine,\n" +
-			"and leaves no processes or files behind.\n\n" +
+		Long: "Starts 8 nodes of 8 operators as real processes. One dies, and the others replace it. The demo\n" +
+			"backs up PATH (default: the Go toolchain's source, or sample files where Go is not installed).\n" +
+			"An administrator with the recovery words then tries to delete everything, two nodes are wiped\n" +
+			"during a restore, two more are killed, and the owner's machine and recovery kit are destroyed.\n" +
+			"Two of three guardians recover the vault on a new machine, and every file is compared. The demo\n" +
+			"takes about a minute, uses only this machine, and leaves no processes or files behind.\n\n" +
 			"With --s3 it starts 4 nodes, a vault and an S3 endpoint instead, prints what a client needs, and\n" +
 			"runs until Ctrl-C.\n\n" +
 			"With --platform it plays the worst day of a platform that stores its merchants' files in one bucket.\n" +
@@ -139,6 +139,7 @@ func demo(ctx context.Context, a *cli.App, source string) (err error) {
 		{"start 8 nodes of 8 operators, each a process with its own disk folder", s.start},
 		{"three people make guardians' keys, each on a machine of their own", s.makeGuardians},
 		{"make a vault; the recovery kit goes on paper, a share of it to each guardian", s.create},
+		{"a founder dies, and a newcomer takes its place without the owner", s.replaceFounder},
 		{"back up " + s.source, s.backUp},
 		{"an administrator with the recovery words tries to delete everything", s.rogue},
 		{"wipe the disks of 2 nodes while a restore runs", s.restoreUnderFire},

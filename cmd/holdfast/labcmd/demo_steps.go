@@ -57,6 +57,7 @@ func (s *story) create(ctx context.Context) error {
 		return err
 	}
 	args := []string{"vault", "create", demoVault, "--bootstrap", s.network.BootstrapFile(), "--kit", s.kit(), "--threshold", "2", "--yes", "--long-past"}
+	args = append(args, "--absent-after", demoAbsence.String())
 	for _, name := range guardianNames() {
 		args = append(args, "--guardian", guardian.PublicPath(s.guardianKey(name)))
 	}

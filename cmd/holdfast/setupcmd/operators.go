@@ -207,12 +207,11 @@ func (s *session) unguardedTexts() []string {
 	if s.plan.KitSkipsWaits() {
 		deletes = "the kit alone can delete everything, and on this machine at once"
 	}
-	return []string{
-		"if you lose the kit and this machine, the vault is lost",
-		deletes,
-		"you can never lower a waiting time",
-		replace,
+	risks := []string{"if you lose the kit and this machine, the vault is lost", deletes, "you can never lower a waiting time"}
+	if follow, _ := s.plan.Follow(); follow.AbsentAfter > 0 { // the creation reports what cannot follow
+		return risks
 	}
+	return append(risks, replace)
 }
 
 // noteMissed records the operators that a new vault lacks although the owner has not refused them.

@@ -61,7 +61,11 @@ func (s *session) nodeStep(ctx context.Context, v *vault.Session) error {
 			return err
 		}
 	}
-	if s.rebuildNode(ctx, s.plan.Home.Dir, fits) {
+	switch {
+	case !s.rebuildNode(ctx, s.plan.Home.Dir, fits):
+	case c.Follows():
+		s.todo("admit", "The rebuilt node is a new server. Read its fingerprint to the other operators. It votes again once they have run:", thisnode.HintAdmit(nodehost.DefaultDir()))
+	default:
 		s.todo("renew", "The rebuilt node votes in a vault again once its owner has run this command. Run it, and ask every other shop to run it once:", thisnode.HintRenew)
 	}
 	return ctx.Err()

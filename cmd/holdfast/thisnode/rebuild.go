@@ -26,11 +26,11 @@ const (
 	SavedKeysFlag = "saved-keys"
 	// HintSaveKeys is the command that writes that file.
 	HintSaveKeys = "holdfast node save-keys FILE"
-	// HintRenew gives a rebuilt node its vote in a vault.
+	// HintRenew gives a rebuilt node its vote in a vault that does not follow its operators.
 	HintRenew = "holdfast vault change --renew --phrase-file KIT"
 	// CostOfJoining is what a new node in place of a lost one means for the others.
-	CostOfJoining = "Every shop must then replace your old node in its vault, and print a new kit. " +
-		"Without guardians, a vault can replace only a few nodes in its life: with five operators, only one."
+	CostOfJoining = "The other operators must then admit the new node. " +
+		"A vault that does not follow its operators needs its kit for that, and can replace only a few nodes in its life."
 )
 
 // ReadSavedKeys reads the file that SavedKeysFlag names.
@@ -110,4 +110,10 @@ func WarnOfOldMachine(a *cli.App, dir string) {
 	if len(c.Listen) > 0 && len(relocate.FitListen(c.Listen)) == 0 {
 		a.Warn("this machine cannot listen on %s; put its own address into `listen` in %s", strings.Join(c.Listen, ", "), filepath.Join(dir, nodeconfig.ConfigName))
 	}
+}
+
+// HintAdmit returns the command by which another operator admits the server in a folder.
+func HintAdmit(dir string) string {
+	s := site.Site{Dir: dir}.Server()
+	return remedy.Command{"network", "admit", s.Node.String(), "--fingerprint", s.Fingerprint()}.String()
 }

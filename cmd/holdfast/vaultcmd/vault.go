@@ -48,6 +48,7 @@ func vaultShow(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer s.Close()
+			refreshFollowing(c.Context(), a, s)
 			if a.JSON {
 				a.Emit(vaultMessageOf(s))
 				return nil

@@ -271,7 +271,11 @@ func changeNow(ctx context.Context, a *cli.App, s *vault.Session, words seal.Ent
 func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, c charters.Change, yes bool) error {
 	err := ReportOn(ctx, a, s, yes, func() (charters.Changed, error) { return s.Charters.Change(ctx, words, c) })
 	if errors.Is(err, charters.ErrUnguarded) && len(c.Admit)+len(c.Add) > 0 {
-		return exit.WithHint(err, exit.Forbidden, exit.Explain(err).Hint+"; "+health.NextForOwnServer().String())
+		next := exit.Explain(err).Hint
+		if s.Replica.Charter().Follows() {
+			next = "the operators can bring it in without you, if a quorum of them runs: holdfast network admit NAME"
+		}
+		return exit.WithHint(err, exit.Forbidden, next+"; "+health.NextForOwnServer().String())
 	}
 	return err
 }

@@ -96,3 +96,13 @@ func printFollowing(a *cli.App, c ledger.Charter) {
 		a.Printf("  declined operator %s\n", prose.Short(o.String()))
 	}
 }
+
+// refreshFollowing asks for newer rules where the members change them without this machine.
+func refreshFollowing(ctx context.Context, a *cli.App, s *vault.Session) {
+	if !s.Replica.Charter().Follows() {
+		return
+	}
+	if _, err := s.Replica.Sync(ctx); err != nil {
+		a.Warn("these rules may be out of date: %v", err)
+	}
+}
