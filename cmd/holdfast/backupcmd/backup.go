@@ -25,7 +25,7 @@ import (
 func BackupCommand(a *cli.App) *cobra.Command {
 	var f backupflags.Settings
 	c := &cobra.Command{
-		Use: "backup PATH...", Short: "store files, folders or a stream as a snapshot", GroupID: cli.GroupMerchant,
+		Use: "backup PATH...", Short: "store files, folders or a stream as a snapshot",
 		Long: "Reads the paths and stores what is new. The backup is reported as \"durable\" only when its\n" +
 			"data is on the disks, and enough of the vault's nodes have confirmed the snapshot.\n\n" +
 			"At least every 5 minutes or 4 GiB it saves a checkpoint: a snapshot, marked partial, of all\n" +

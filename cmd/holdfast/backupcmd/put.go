@@ -28,7 +28,7 @@ import (
 func PutCommand(a *cli.App) *cobra.Command {
 	var allowEmpty bool
 	c := &cobra.Command{
-		Use: "put FILE...|-", Short: "store objects and print their CIDs", GroupID: cli.GroupMerchant, Args: cli.Between(1, snapshot.MaxObjects),
+		Use: "put FILE...|-", Short: "store objects and print their CIDs", Args: cli.Between(1, snapshot.MaxObjects),
 		Long: "Stores a file, or standard input, and prints the content ID (CID) of its plaintext (v1, raw,\n" +
 			"BLAKE3). The CID is stored encrypted, so no node learns it. Several files go into one snapshot,\n" +
 			"which is much faster than storing them one by one; each output line is then a CID, two spaces\n" +
@@ -147,7 +147,7 @@ func GetCommand(a *cli.App) *cobra.Command {
 	var output string
 	var overwrite bool
 	c := &cobra.Command{
-		Use: "get CID", Short: "write one object to standard output, or into a file", GroupID: cli.GroupRecovery, Args: cli.Exactly(1),
+		Use: "get CID", Short: "write one object to standard output, or into a file", Args: cli.Exactly(1),
 		Example: "  holdfast get bafkr4i... > contract.pdf\n  holdfast get bafkr4i... --output contract.pdf",
 		RunE: func(c *cobra.Command, args []string) error {
 			cid, err := ident.ParseCID(args[0])

@@ -16,7 +16,7 @@ import (
 // Command returns holdfast bucket.
 func Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "bucket", Short: "list buckets, and bring back what was deleted in them", GroupID: cli.GroupStore,
+		Use: "bucket", Short: "list buckets, and bring back what was deleted in them",
 		Example: "  holdfast bucket list\n  holdfast bucket rewind photos --to 2h",
 	}
 	c.AddCommand(listCommand(a), duCommand(a), quotaCommand(a), rewindCommand(a), lockedCommand(a), putBackCommand(a), forgetCommand(a))

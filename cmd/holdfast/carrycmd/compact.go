@@ -30,7 +30,7 @@ func CompactCommand(a *cli.App) *cobra.Command {
 	var maxUnused string
 	var dryRun bool
 	c := &cobra.Command{
-		Use: "compact", Short: "free the space that deleted snapshots still take", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "compact", Short: "free the space that deleted snapshots still take", Args: cli.Exactly(0),
 		Long: "Finds this machine's packs of data that deleted snapshots have left mostly unused. Without --apply it only\n" +
 			"prints what repacking them would bring. With --apply it stores their remaining data again, replaces\n" +
 			"the snapshots that use them by equal ones with new IDs, verifies these, and requests the deletion of\n" +

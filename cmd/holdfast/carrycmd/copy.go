@@ -36,7 +36,7 @@ type copyFlags struct {
 func CopyCommand(a *cli.App) *cobra.Command {
 	var f copyFlags
 	c := &cobra.Command{
-		Use: "copy --to VAULT [SNAP...]", Short: "copy snapshots or buckets to a second vault", GroupID: cli.GroupMerchant,
+		Use: "copy --to VAULT [SNAP...]", Short: "copy snapshots or buckets to a second vault",
 		Long: "Copies the named snapshots, or all complete ones that match, with their times, hosts, tags and holds.\n" +
 			"This machine must be able to read both vaults. The command can run every night and be interrupted:\n" +
 			"it skips what was copied before, also if the copy was deleted since, unless you name it.\n\n" +

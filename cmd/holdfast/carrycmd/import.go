@@ -26,7 +26,7 @@ import (
 
 func ImportCommand(a *cli.App) *cobra.Command {
 	c := cli.Group(&cobra.Command{
-		Use: "import", Short: "move another program's snapshots into the vault", GroupID: cli.GroupMerchant,
+		Use: "import", Short: "move another program's snapshots into the vault",
 		Example: "  holdfast import restic /srv/restic-repo",
 	})
 	c.AddCommand(importResticCommand(a))

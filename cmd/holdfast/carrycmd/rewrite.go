@@ -41,7 +41,7 @@ var (
 func RewriteCommand(a *cli.App) *cobra.Command {
 	var f rewriteFlags
 	c := &cobra.Command{
-		Use: "rewrite [SNAP...] --exclude PATTERN", Short: "take files out of past snapshots", GroupID: cli.GroupMerchant,
+		Use: "rewrite [SNAP...] --exclude PATTERN", Short: "take files out of past snapshots",
 		Long: "Replaces the named snapshots, or all that match, by new ones of the same time without the excluded\n" +
 			"files, and lists what else holds their content. Without --apply it only prints the list. With\n" +
 			"--apply it saves and verifies the new snapshots, then requests the deletion of the old ones as\n" +

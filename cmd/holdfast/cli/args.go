@@ -9,15 +9,6 @@ import (
 	"holdfast/cmd/holdfast/exit"
 )
 
-const (
-	GroupTry      = "try"
-	GroupMerchant = "merchant"
-	GroupStore    = "store"
-	GroupRecovery = "recovery"
-	GroupGuardian = "guardian"
-	GroupOperator = "operator"
-)
-
 // Exactly and between are cobra's checks of arguments as usage errors.
 func Exactly(n int) cobra.PositionalArgs { return ArgCheck(cobra.ExactArgs(n)) }
 

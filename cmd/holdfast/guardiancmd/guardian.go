@@ -20,7 +20,7 @@ import (
 
 func GuardianCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "guardian", Short: "act as a guardian: approve or veto requests, and help recover a vault", GroupID: cli.GroupGuardian,
+		Use: "guardian", Short: "act as a guardian: approve or veto requests, and help recover a vault",
 		Example: "  holdfast guardian init --key anna.key --name Anna\n  holdfast guardian confirm --key anna.key --vault VAULT --bootstrap ADDR",
 	}
 	share := &cobra.Command{

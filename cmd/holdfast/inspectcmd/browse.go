@@ -24,7 +24,7 @@ func BrowseCommand(a *cli.App) *cobra.Command {
 	s := &serving{a: a}
 	var address string
 	c := &cobra.Command{
-		Use: "browse", Short: "look through snapshots in a web browser, or over WebDAV", GroupID: cli.GroupRecovery, Args: cli.Exactly(0),
+		Use: "browse", Short: "look through snapshots in a web browser, or over WebDAV", Args: cli.Exactly(0),
 		Long: "Prints an address on this machine and serves the snapshots there until Ctrl-C. A browser can\n" +
 			"search them and download files, or folders as zip; a file manager opens the same address as\n" +
 			"a WebDAV server. The address contains a secret that opens every file.",

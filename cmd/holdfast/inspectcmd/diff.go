@@ -18,7 +18,7 @@ func DiffCommand(a *cli.App) *cobra.Command {
 	var metadata bool
 	var b bucketFlags
 	c := &cobra.Command{
-		Use: "diff SNAP[:PATH] SNAP[:PATH]", Short: "show what changed between two snapshots, or in a bucket", GroupID: cli.GroupMerchant, Args: cobra.ArbitraryArgs,
+		Use: "diff SNAP[:PATH] SNAP[:PATH]", Short: "show what changed between two snapshots, or in a bucket", Args: cobra.ArbitraryArgs,
 		Long: "Lists the paths that differ: + added, - removed, M other content, T other type, U other metadata\n" +
 			"only. M? means other content with the same size and times, which may be a failing disk.\n" +
 			"latest is the latest of the other snapshot's host and paths. A PATH on one side applies to both.\n\n" +

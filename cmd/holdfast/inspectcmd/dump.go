@@ -30,7 +30,7 @@ type dumpFlags struct {
 func DumpCommand(a *cli.App) *cobra.Command {
 	var f dumpFlags
 	c := &cobra.Command{
-		Use: "dump SNAP[:PATH] [PATH]", Short: "write one file, or a folder as tar or zip, to standard output", GroupID: cli.GroupRecovery,
+		Use: "dump SNAP[:PATH] [PATH]", Short: "write one file, or a folder as tar or zip, to standard output",
 		Args: func(c *cobra.Command, args []string) error {
 			return cli.ArgCheck(cobra.RangeArgs(1, 2))(c, withRef(f.bucket, args))
 		},

@@ -27,7 +27,7 @@ type findFlags struct {
 func FindCommand(a *cli.App, remains Remains) *cobra.Command {
 	var f findFlags
 	c := &cobra.Command{
-		Use: "find PATTERN...", Short: "search all snapshots for files by name, time and size", GroupID: cli.GroupMerchant,
+		Use: "find PATTERN...", Short: "search all snapshots for files by name, time and size",
 		Long: "Searches the snapshots, newest first, and prints each match as SNAP:PATH, which restore and dump take.\n" +
 			"Patterns are those of backup --exclude: a name matches at any depth, a leading slash starts at the\n" +
 			"root, ** spans folders, and a folder brings its content. Quote them, or the shell expands them.\n" +

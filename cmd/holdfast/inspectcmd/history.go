@@ -35,7 +35,7 @@ type historyFlags struct {
 func HistoryCommand(a *cli.App) *cobra.Command {
 	var f historyFlags
 	c := &cobra.Command{
-		Use: "history PATH", Short: "list and restore versions of a file, or list a bucket's changes", GroupID: cli.GroupMerchant, Args: cobra.ArbitraryArgs,
+		Use: "history PATH", Short: "list and restore versions of a file, or list a bucket's changes", Args: cobra.ArbitraryArgs,
 		Long: "Lists the versions of PATH, oldest first, with the first time and the last snapshot in which each\n" +
 			"was seen. A relative PATH begins at the working directory. Numbers depend on the snapshots that\n" +
 			"are chosen, so give --restore the same flags; scripts should use holdfast restore SNAP:PATH.\n\n" +

@@ -35,7 +35,7 @@ type lsSnapshotMessage struct {
 func LsCommand(a *cli.App, remains Remains) *cobra.Command {
 	var f lsFlags
 	c := &cobra.Command{
-		Use: "ls SNAP [PATH...]", Short: "list the files in a snapshot or bucket", GroupID: cli.GroupMerchant,
+		Use: "ls SNAP [PATH...]", Short: "list the files in a snapshot or bucket",
 		Args: func(c *cobra.Command, args []string) error {
 			return cli.ArgCheck(cobra.MinimumNArgs(1))(c, withRef(f.bucket, args))
 		},

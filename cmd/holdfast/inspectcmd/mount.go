@@ -16,7 +16,7 @@ func MountCommand(a *cli.App) *cobra.Command {
 	s := &serving{a: a}
 	var o mount.Options
 	c := &cobra.Command{
-		Use: "mount DIR", Short: "show all snapshots as read-only folders", GroupID: cli.GroupRecovery, Args: cli.Exactly(1),
+		Use: "mount DIR", Short: "show all snapshots as read-only folders", Args: cli.Exactly(1),
 		Long: "Mounts the snapshots at an empty folder, under ids, snapshots (by time), hosts, tags and latest,\n" +
 			"until Ctrl-C or umount. A vault's buckets are under buckets. Data is fetched when it is read.\n" +
 			"It needs FUSE; holdfast browse does not.",

@@ -14,7 +14,7 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 	var f catalog.Filter
 	var list snapshotList
 	c := &cobra.Command{
-		Use: "snapshots [SNAP...]", Short: "list the snapshots in the vault", GroupID: cli.GroupMerchant,
+		Use: "snapshots [SNAP...]", Short: "list the snapshots in the vault",
 		Long: "Lists the snapshots, oldest first. \"partial\" marks a backup's checkpoint, which holds the\n" +
 			"files finished up to that point. \"closed\" marks a snapshot that this machine cannot open, with\n" +
 			"the reason. A closed snapshot does not affect the others, and holdfast forget can delete it.\n" +

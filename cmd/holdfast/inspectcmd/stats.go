@@ -27,7 +27,7 @@ func StatsCommand(a *cli.App) *cobra.Command {
 	var f statsFlags
 	modes := []string{"overview", "restore-size", "raw-data", "files-by-contents", "blobs-per-file"}
 	c := &cobra.Command{
-		Use: "stats [SNAP...]", Short: "show what takes the space, and which folders grow", GroupID: cli.GroupMerchant,
+		Use: "stats [SNAP...]", Short: "show what takes the space, and which folders grow",
 		Long: "Measures all snapshots, or those named. \"alone\" is the stored data that no other snapshot uses.\n" +
 			"Deleting the snapshot may free less, because data is erased only in whole packs. Growth compares\n" +
 			"the first and the last chosen snapshot of each source.\n\n" +

@@ -35,7 +35,7 @@ type uiFlags struct {
 func UICommand(a *cli.App) *cobra.Command {
 	var f uiFlags
 	c := &cobra.Command{
-		Use: "ui", Short: "show this machine's vaults and node in a web browser", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "ui", Short: "show this machine's vaults and node in a web browser", Args: cli.Exactly(0),
 		Long: "Opens a page that shows whether each vault is safe, who holds it, its backups, jobs and\n" +
 			"deletions. It can run a job, find and download files, and restore into a new folder. It can also\n" +
 			"change jobs, guardians, machines and operators, and asks for the kit where that is needed.\n" +

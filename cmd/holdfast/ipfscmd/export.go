@@ -48,7 +48,7 @@ func ExportCommand(a *cli.App) *cobra.Command {
 	outfile.AddOverwrite(car, &overwrite)
 	a.LineFlags(car)
 	c := &cobra.Command{
-		Use: "export", Short: "write data of the vault in another program's format", GroupID: cli.GroupStore,
+		Use: "export", Short: "write data of the vault in another program's format",
 		Example: "  holdfast export car bafybei... --output site.car",
 	}
 	c.AddCommand(car)

@@ -16,7 +16,7 @@ import (
 // Command returns holdfast ipfs, with the subcommands that other packages define.
 func Command(a *cli.App, others ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{
-		Use: "ipfs", Short: "manage IPFS pins, published roots, tokens and the service", GroupID: cli.GroupStore,
+		Use: "ipfs", Short: "manage IPFS pins, published roots, tokens and the service",
 		Example: "  holdfast ipfs pins\n  holdfast ipfs publish bafybei...\n  holdfast ipfs token add laptop",
 	}
 	c.AddCommand(pinsCommand(a), unpinCommand(a), publishCommand(a), unpublishCommand(a))

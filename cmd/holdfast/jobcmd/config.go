@@ -43,7 +43,7 @@ limits and notify may also stand at the top, for all jobs. Relative paths begin 
 
 func ConfigCommand(a *cli.App) *cobra.Command {
 	c := cli.Group(&cobra.Command{
-		Use: "config", Short: "show, check and change the jobs of holdfast.toml", GroupID: cli.GroupMerchant, Long: configHelp,
+		Use: "config", Short: "show, check and change the jobs of holdfast.toml", Long: configHelp,
 		Example: "  holdfast config check\n  holdfast config show --origin",
 	})
 	ConfigFlag(c)

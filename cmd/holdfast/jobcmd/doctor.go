@@ -23,7 +23,7 @@ import (
 
 func DoctorCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "doctor", Short: "check that this machine is set up well for backups", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "doctor", Short: "check that this machine is set up well for backups", Args: cli.Exactly(0),
 		Long: "Checks the keys, cache, members, clock, grant and quota of every vault on this machine, or of the one\n" +
 			"named by --vault. Then looks for recovery kits on the disk and in snapshots, and checks FUSE and the jobs.\n" +
 			"Each problem comes with the next step. Exits with 1 if a check is bad; warnings leave the exit code at 0.\n" +

@@ -32,7 +32,7 @@ func RunCommand(a *cli.App) *cobra.Command {
 	var dry, finish bool
 	var wait time.Duration
 	c := &cobra.Command{
-		Use: "run [JOB]", Short: "run a job of holdfast.toml", GroupID: cli.GroupMerchant, Args: cli.Between(0, 1),
+		Use: "run [JOB]", Short: "run a job of holdfast.toml", Args: cli.Between(0, 1),
 		Long: "Runs the job's before hook, its backup, its after hook and, if these succeeded, its keep rules.\n" +
 			"Its mount hook comes first of all. Its unmount hook comes last, when the job has let go of its disks.\n" +
 			"A failure is sent to the job's notify routes, and shows in holdfast status until a run succeeds.\n" +

@@ -20,7 +20,7 @@ import (
 
 func ScheduleCommand(a *cli.App) *cobra.Command {
 	c := cli.Group(&cobra.Command{
-		Use: "schedule", Short: "run the jobs of holdfast.toml at their times", GroupID: cli.GroupMerchant,
+		Use: "schedule", Short: "run the jobs of holdfast.toml at their times",
 		Example: "  holdfast schedule install\n  holdfast schedule list",
 	})
 	ConfigFlag(c)

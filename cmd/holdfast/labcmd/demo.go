@@ -33,7 +33,7 @@ func DemoCommand(a *cli.App) *cobra.Command {
 	var listen string
 	var size platformSize
 	c := &cobra.Command{
-		Use: "demo [PATH]", Short: "demonstrate backup, failures and recovery on this machine", GroupID: cli.GroupTry, Args: cli.Between(0, 1),
+		Use: "demo [PATH]", Short: "demonstrate backup, failures and recovery on this machine", Args: cli.Between(0, 1),
 		Long: "Starts 8 nodes of 8 operators as real processes. One dies, and the others replace it. The demo\n" +
 			"backs up PATH (default: the Go toolchain's source, or sample files where Go is not installed).\n" +
 			"An administrator with the recovery words then tries to delete everything, two nodes are wiped\n" +

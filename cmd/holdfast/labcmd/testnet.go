@@ -15,7 +15,7 @@ import (
 
 func TestnetCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "testnet", Short: "run a test network of real node processes on this machine", GroupID: cli.GroupTry,
+		Use: "testnet", Short: "run a test network of real node processes on this machine",
 		Example: "  holdfast testnet up --nodes 8 --operators 8 --dir /tmp/net\n  holdfast testnet break --dir /tmp/net wipe node-3\n  holdfast testnet heal --dir /tmp/net node-3\n  holdfast testnet down --dir /tmp/net",
 	}
 	c.AddCommand(testnetUp(a), testnetStatus(a), testnetBreak(a), testnetHeal(a), testnetAdd(a), testnetWeb(a), testnetDown(a))

@@ -18,7 +18,7 @@ import (
 // NetworkCommand returns the command network.
 func NetworkCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "network", Short: "create or join a closed network, and invite others to it", GroupID: cli.GroupOperator,
+		Use: "network", Short: "create or join a closed network, and invite others to it",
 		Example: "  holdfast network create high-street --name bakery --offer 500GB\n  holdfast network invite books\n" +
 			"  holdfast network join CODE --offer 500GB\n  holdfast network status",
 	}

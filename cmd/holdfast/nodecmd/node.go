@@ -9,7 +9,7 @@ import (
 
 func NodeCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "node", Short: "set up and run a storage node", GroupID: cli.GroupOperator,
+		Use: "node", Short: "set up and run a storage node",
 		Example: "  holdfast node init --operator operator.key --capacity 500GB \\\n    --zone rack-1 --listen /ip4/0.0.0.0/tcp/4710 --bootstrap ADDR\n  holdfast node service install\n  holdfast node status",
 	}
 	c.AddCommand(nodeInit(a), nodeRun(a), nodeStatus(a), nodeUsage(a), nodeScrub(a), nodeResume(a), nodeVolume(a),

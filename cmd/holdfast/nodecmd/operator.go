@@ -15,7 +15,7 @@ import (
 func OperatorCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "operator", Short: "manage an operator's key, node certificates and grants",
-		GroupID: cli.GroupOperator, Example: "  holdfast operator init --key operator.key --name example-org",
+		Example: "  holdfast operator init --key operator.key --name example-org",
 	}
 	c.AddCommand(operatorInit(a), operatorCertify(a), operatorGrant(a))
 	return exit.AboutNodes(cli.Group(c))

@@ -25,7 +25,7 @@ import (
 // Command returns holdfast offsite.
 func Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "offsite", Short: "keep a copy at a friend, in a locked bucket, or on disks", GroupID: cli.GroupMerchant,
+		Use: "offsite", Short: "keep a copy at a friend, in a locked bucket, or on disks",
 		Long: "An off-site copy has all of a vault, encrypted, and follows each backup.\n" +
 			"At a friend, or in a bucket with object lock, even root on this machine cannot\n" +
 			"destroy it for 60 days. To restore from it, see holdfast recover --offsite.",

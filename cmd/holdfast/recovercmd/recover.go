@@ -57,7 +57,7 @@ type recoverFlags struct {
 func RecoverCommand(a *cli.App) *cobra.Command {
 	f := recoverFlags{restore: restorecmd.RestoreFlags{AllHosts: true, ReportAll: true}, plan: &plan{App: a}}
 	c := &cobra.Command{
-		Use: "recover [VAULT] [--phrase-file FILE | --guardian LINE --guardian LINE | --share FILE --share FILE]", Short: "recover a vault on a new machine, with the kit or with guardians", GroupID: cli.GroupRecovery, Args: cli.Between(0, 1),
+		Use: "recover [VAULT] [--phrase-file FILE | --guardian LINE --guardian LINE | --share FILE --share FILE]", Short: "recover a vault on a new machine, with the kit or with guardians", Args: cli.Between(0, 1),
 		Long: "Finds the vault, verifies its history from its beginning, reports whether newer snapshots\n" +
 			"may exist, and gives this machine read access. With --phrase-file, FILE is the recovery kit or a\n" +
 			"file with only the 24 words. With --share, each FILE comes from a guardian: the output of\n" +

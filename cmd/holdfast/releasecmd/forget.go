@@ -31,7 +31,7 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 	var now atonce.Flags
 	var warnRepeated func()
 	c := &cobra.Command{
-		Use: "forget [SNAP...]", Short: "delete snapshots, by ID or by --keep-* rules", GroupID: cli.GroupMerchant,
+		Use: "forget [SNAP...]", Short: "delete snapshots, by ID or by --keep-* rules",
 		Long: "Name the snapshots to delete, or choose with --keep-* which to keep. Keep rules apply to each\n" +
 			"machine, host and set of paths separately, or as --group-by says. Each of these sources always\n" +
 			"keeps its newest complete snapshot that is not empty.\n\n" +

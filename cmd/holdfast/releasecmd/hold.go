@@ -35,7 +35,7 @@ type holdFlags struct {
 func HoldCommand(a *cli.App) *cobra.Command {
 	var f holdFlags
 	c := &cobra.Command{
-		Use: "hold SNAP... --until TIME", Short: "protect snapshots from routine expiry until a date", GroupID: cli.GroupMerchant,
+		Use: "hold SNAP... --until TIME", Short: "protect snapshots from routine expiry until a date",
 		Long: "Routine expiry never takes a held snapshot. It can still be deleted by name, with the\n" +
 			"guardians' approval and the cooling-off. With --strict nothing can delete it before the date;\n" +
 			"the vault's rules limit how far ahead that may be.\n\n" +

@@ -24,7 +24,7 @@ import (
 
 func IncidentCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "incident", Short: "export and verify signed evidence of deletions and changes", GroupID: cli.GroupMerchant,
+		Use: "incident", Short: "export and verify signed evidence of deletions and changes",
 		Example: "  holdfast incident export > incident.html\n  holdfast incident verify incident.html --vault bafyr4i...",
 	}
 	c.AddCommand(incidentExport(a), incidentVerify(a))

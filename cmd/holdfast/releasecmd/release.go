@@ -20,7 +20,7 @@ import (
 
 func ReleaseCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "release", Short: "list requests to delete, vote on them, and show their status", GroupID: cli.GroupMerchant,
+		Use: "release", Short: "list requests to delete, vote on them, and show their status",
 		Example: "  holdfast release list\n  holdfast release show 1a2b3c4d\n  holdfast release veto 1a2b3c4d --key anna.key",
 	}
 	c.AddCommand(releaseList(a), releaseShow(a), releaseRun(a), releaseOpine(a, ledger.Approve), releaseOpine(a, ledger.Veto), releaseUndo(a))

@@ -34,7 +34,7 @@ type tagFlags struct {
 func TagCommand(a *cli.App) *cobra.Command {
 	var f tagFlags
 	c := &cobra.Command{
-		Use: "tag [SNAP...]", Short: "add, remove or replace the tags of snapshots", GroupID: cli.GroupMerchant,
+		Use: "tag [SNAP...]", Short: "add, remove or replace the tags of snapshots",
 		Long: "Changes the tags of the named snapshots, or of all that match the filters. A snapshot keeps its\n" +
 			"ID: the change is stored beside it, encrypted and signed. It needs a device with full rights.\n" +
 			"If a device is revoked, the tags that it has removed come back.",

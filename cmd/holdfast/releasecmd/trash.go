@@ -23,7 +23,7 @@ import (
 
 func TrashCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "trash", Short: "list deleted snapshots, and bring them back", GroupID: cli.GroupRecovery,
+		Use: "trash", Short: "list deleted snapshots, and bring them back",
 		Example: "  holdfast trash list\n  holdfast trash undo --all\n  holdfast restore 9e07c1aa --from-trash --target /srv/restore",
 	}
 	c.AddCommand(trashList(a), trashUndo(a))

@@ -58,7 +58,7 @@ const TargetHelp = "the folder to restore into; for a single file, also its path
 func RestoreCommand(a *cli.App) *cobra.Command {
 	var f RestoreFlags
 	c := &cobra.Command{
-		Use: "restore SNAP[:PATH] --target DIR", Short: "write a snapshot's files into a folder", GroupID: cli.GroupRecovery, Args: cli.Between(0, 1),
+		Use: "restore SNAP[:PATH] --target DIR", Short: "write a snapshot's files into a folder", Args: cli.Between(0, 1),
 		Long: "Restores the files of SNAP under DIR, with their full paths; with SNAP:PATH, only the content of\n" +
 			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
 			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +

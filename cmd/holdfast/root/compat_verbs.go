@@ -52,7 +52,8 @@ func resticCommands(a *cli.App) []*cobra.Command {
 			Use: use, Short: short, Hidden: true, Args: cli.Exactly(args), Example: "  holdfast " + use + " --compat restic",
 			RunE: func(c *cobra.Command, args []string) error {
 				if !a.LikeRestic() {
-					return exit.WithHint(fmt.Errorf("%s is a command of restic", c.Name()), exit.Usage, "add --compat restic for scripts that need it; holdfast help all lists holdfast's commands")
+					return exit.WithHint(fmt.Errorf("%s is a command of restic", c.Name()), exit.Usage,
+						insteadOf(c.Name())+"; add --compat restic for scripts that need the word")
 				}
 				p, err := profileOf(a)
 				if err != nil {
@@ -79,6 +80,16 @@ func resticCommands(a *cli.App) []*cobra.Command {
 			return catConfig(c, a, args[0])
 		}),
 	}
+}
+
+// insteadOf says what does the work of one of restic's commands.
+func insteadOf(verb string) string {
+	return map[string]string{
+		"unlock": "a vault has no stale locks",
+		"prune":  "holdfast forget deletes snapshots, and holdfast compact frees what they still take",
+		"init":   "holdfast setup PATH creates a vault",
+		"cat":    "holdfast dump SNAP PATH prints a file",
+	}[verb]
 }
 
 func profileOf(a *cli.App) (local.Profile, error) {

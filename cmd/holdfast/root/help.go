@@ -62,31 +62,6 @@ func printHelp(a *cli.App, c *cobra.Command, usage string) {
 	}
 }
 
-// addHelpAll teaches cobra's help command the topic "all".
-func addHelpAll(a *cli.App, root *cobra.Command) {
-	root.InitDefaultHelpCmd()
-	help, _, _ := root.Find([]string{"help"}) // it has just been added
-	root.RemoveCommand(help)                  // cobra adds it again when it runs
-	explain, complete := help.Run, help.ValidArgsFunction
-	help.Short = "explain a command; help all lists every command"
-	help.Run = func(c *cobra.Command, args []string) {
-		if !slices.Equal(args, []string{"all"}) {
-			explain(c, args)
-			return
-		}
-		root.InitDefaultHelpFlag()
-		root.InitDefaultVersionFlag()
-		printHelp(a, root, root.UsageString())
-	}
-	help.ValidArgsFunction = func(c *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
-		words, directive := complete(c, args, begun)
-		if len(args) == 0 && strings.HasPrefix("all", begun) {
-			words = append(words, "all\tlist every command")
-		}
-		return words, directive
-	}
-}
-
 // firstUsage fits a screen of 24 lines, together with rootHelp.
 func firstUsage() string {
 	text := "Start with these (holdfast help all lists all; COMMAND --help explains one):\n"

@@ -39,11 +39,46 @@ func TestBeginnersHelp(t *testing.T) {
 	if words := clitest.Jargon(short); len(words) > 0 {
 		t.Errorf("%q in:\n%s", words, short)
 	}
+}
+
+func TestHelpAllListsTheWholeTree(t *testing.T) {
 	a, _, _ := clitest.New()
 	all := helpOf(t, "help", "all")
-	for _, c := range newRoot(a).Commands() {
-		if !c.Hidden && !strings.Contains(all, "\n  "+c.Name()+" ") {
-			t.Errorf("the whole help lacks %s", c.Name())
+	for todo := newRoot(a).Commands(); len(todo) > 0; todo = todo[1:] {
+		c := todo[0]
+		if c.Hidden {
+			continue
+		}
+		todo = append(todo, c.Commands()...)
+		row := regexp.MustCompile(`(?m)^  ` + strings.TrimPrefix(c.CommandPath(), "holdfast ") + `(  |$)`)
+		if n := len(row.FindAllString(all, -1)); n != 1 {
+			t.Errorf("%s is listed %d times", c.CommandPath(), n)
+		}
+	}
+}
+
+func TestTopicsHideNoCommand(t *testing.T) {
+	a, _, _ := clitest.New()
+	for _, topic := range topics() {
+		for _, name := range topic.names {
+			if _, _, err := newRoot(a).Find([]string{name}); err == nil {
+				t.Errorf("%s is a command too", name)
+			}
+			if help := helpOf(t, "help", name); !strings.Contains(help, topic.wishes[0].command) {
+				t.Errorf("help %s:\n%s", name, help)
+			}
+		}
+	}
+}
+
+func TestUnknownWordsNameTheRightCommand(t *testing.T) {
+	for line, want := range map[string]string{
+		"delete": "forget", "verify": "check", "prune": "compact", "init": "setup", "admit": "network",
+		"help delete": "forget", "help no-such-topic": "alarms", "help vault papr": "paper",
+	} {
+		a, out, errs := clitest.New()
+		if code := Execute(t.Context(), strings.Fields(line), a); code != 64 || out.Len() > 0 || !strings.Contains(errs.String(), want) {
+			t.Errorf("%s: exit code %d, and no %q in: %s%s", line, code, want, out, errs)
 		}
 	}
 }

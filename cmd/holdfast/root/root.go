@@ -93,16 +93,9 @@ func newRoot(a *cli.App) *cobra.Command {
 	f.BoolVar(&a.JSON, "json", false, "print JSON lines on standard output, and nothing else")
 	f.VarPF(cli.Loudness{Quiet: &a.Quiet, Silent: &a.Twice}, "quiet", "q", "hide progress and status lines; -qq also hides the results of jobs such as backup").NoOptDefVal = "true"
 	f.Var(&a.Compat, "compat", "restic: use restic's JSON and exit codes where they differ; none: do not (default: $HOLDFAST_COMPAT)")
-	root.AddGroup(
-		&cobra.Group{ID: cli.GroupTry, Title: "Try it out:"},
-		&cobra.Group{ID: cli.GroupMerchant, Title: "Back up and manage a vault:"},
-		&cobra.Group{ID: cli.GroupRecovery, Title: "Restore and recover:"},
-		&cobra.Group{ID: cli.GroupStore, Title: "Store for other programs:"},
-		&cobra.Group{ID: cli.GroupGuardian, Title: "Guard a vault:"},
-		&cobra.Group{ID: cli.GroupOperator, Title: "Contribute disk:"},
-	)
 	for _, c := range commands(a) {
 		strictFamily(c)
+		suggestFor(c)
 		a.WarnOfRepeats(c, "ignore-file")
 		cli.StrictValues(c)
 		acceptRestic(a, c)
@@ -111,7 +104,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		root.AddCommand(c)
 	}
 	warnOfNoEffect(a, root, noEffectRules())
-	addHelpAll(a, root)
+	extendHelp(a, root)
 	return root
 }
 

@@ -41,7 +41,7 @@ type entry struct {
 // ContainerCommand returns holdfast container.
 func ContainerCommand(a *cli.App, execute Execute) *cobra.Command {
 	return &cobra.Command{
-		Use: "container [COMMAND]", Short: "start what a container's variables ask for", GroupID: cli.GroupStore, DisableFlagParsing: true,
+		Use: "container [COMMAND]", Short: "start what a container's variables ask for", DisableFlagParsing: true,
 		Long: "This is the entry point of the image. With a command of holdfast, it runs that. Without one, it serves S3 on\n" +
 			"port 9000 from a store in the volume, if an access key is given or that store exists. Otherwise it runs a\n" +
 			"node, which first joins with HOLDFAST_INVITATION and HOLDFAST_OFFER. With HOLDFAST_KEEP, such as 500GB,\n" +

@@ -26,7 +26,7 @@ const firstKey = "admin"
 // S3Command returns holdfast s3, with the command that sets up a pair.
 func S3Command(a *cli.App, pair *cobra.Command) *cobra.Command {
 	c := &cobra.Command{
-		Use: "s3", Short: "manage the access keys and the service of the S3 endpoint", GroupID: cli.GroupStore,
+		Use: "s3", Short: "manage the access keys and the service of the S3 endpoint",
 		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 service install",
 	}
 	c.AddCommand(keyCommand(a), serviceCommand(a, protocolOf(gateway.S3Door)), pair)

@@ -37,7 +37,7 @@ type VaultMaker interface {
 // ServeCommand returns holdfast serve.
 func ServeCommand(a *cli.App, makeVault VaultMaker) *cobra.Command {
 	c := &cobra.Command{
-		Use: "serve", Short: "let other programs store in a vault", GroupID: cli.GroupStore,
+		Use: "serve", Short: "let other programs store in a vault",
 		Example: "  holdfast serve s3\n  holdfast serve ipfs",
 	}
 	c.AddCommand(serveS3(a, makeVault), serveIPFS(a))

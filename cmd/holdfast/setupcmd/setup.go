@@ -58,7 +58,7 @@ func Command(a *cli.App) *cobra.Command {
 	var f flags
 	var request setup.Request
 	c := &cobra.Command{
-		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot", GroupID: cli.GroupMerchant,
+		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot",
 		Args: func(c *cobra.Command, paths []string) error {
 			h, homeless := cli.Home()
 			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller", moveFlag, thisnode.SavedKeysFlag}, c.Flags().Changed)

@@ -36,7 +36,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 	var all, audit bool
 	var subset string
 	c := &cobra.Command{
-		Use: "check [SNAP...]", Short: "verify the stored data itself, not what caches say of it", GroupID: cli.GroupMerchant,
+		Use: "check [SNAP...]", Short: "verify the stored data itself, not what caches say of it",
 		Long: "Looks for every piece of the data and, if this machine has read rights, walks every snapshot and bucket.\n" +
 			"It names the files, objects, versions and IPFS roots that are lost or out of reach.\n" +
 			"With --read-data all pieces, spare ones included, are fetched, verified and compared with each\n" +

@@ -27,7 +27,7 @@ type receiptFlags struct {
 func ReceiptCommand(a *cli.App) *cobra.Command {
 	var f receiptFlags
 	c := &cobra.Command{
-		Use: "receipt SNAP > FILE", Short: "write a receipt that proves who stores a snapshot", GroupID: cli.GroupMerchant, Args: cli.Exactly(1),
+		Use: "receipt SNAP > FILE", Short: "write a receipt that proves who stores a snapshot", Args: cli.Exactly(1),
 		Long: "Writes a receipt to standard output. It shows which members certified the snapshot and when, and\n" +
 			"which operators signed that they hold its shards. holdfast verify-receipt verifies it offline\n" +
 			"and without a key. A receipt contains no secrets and gives no access to the data.\n\n" +

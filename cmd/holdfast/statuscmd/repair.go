@@ -31,7 +31,7 @@ const (
 func RepairCommand(a *cli.App) *cobra.Command {
 	var timeout time.Duration
 	c := &cobra.Command{
-		Use: "repair", Short: "have missing data rebuilt now, and wait until all is there", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "repair", Short: "have missing data rebuilt now, and wait until all is there", Args: cli.Exactly(0),
 		Long: "Has the vault checked and repaired now, and shows how many pieces of data are still missing.\n" +
 			"The nodes do the work, and go on if you interrupt the command. They also do it without being\n" +
 			"asked, so use it to know when the next node may be restarted.\n\n" +

@@ -30,7 +30,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 	var exitCode, verbose bool
 	var metrics string
 	c := &cobra.Command{
-		Use: "status", Short: "show whether the vault is safe, and what it survives", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "status", Short: "show whether the vault is safe, and what it survives", Args: cli.Exactly(0),
 		Long: "Says whether the vault is safe, and what needs you. It asks for a signed list of what each\n" +
 			"disk or machine stores, and for samples; no cached result is used. holdfast check examines all data.\n" +
 			"A terminal gets a summary; --verbose and a pipe get every detail.\n\n" +

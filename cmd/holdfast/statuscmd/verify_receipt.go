@@ -26,7 +26,7 @@ type verifyFlags struct{ vault, checkpoint, digest string }
 func VerifyReceiptCommand(a *cli.App) *cobra.Command {
 	var f verifyFlags
 	c := &cobra.Command{
-		Use: "verify-receipt FILE", Short: "verify a receipt, offline and without a key", GroupID: cli.GroupMerchant, Args: cli.Exactly(1),
+		Use: "verify-receipt FILE", Short: "verify a receipt, offline and without a key", Args: cli.Exactly(1),
 		Long: "Verifies every signature in a receipt, from the vault's first rules on. Shows which members\n" +
 			"certified the snapshot and when, and which operators signed that they hold it. A receipt does\n" +
 			"not prove who the owner and the operators are: compare their keys with those they have\n" +

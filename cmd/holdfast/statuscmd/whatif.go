@@ -26,7 +26,7 @@ import (
 func WhatifCommand(a *cli.App) *cobra.Command {
 	var lose []string
 	c := &cobra.Command{
-		Use: "whatif --lose KIND=NAME", Short: "show what would be lost if some disks, machines or operators failed", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "whatif --lose KIND=NAME", Short: "show what would be lost if some disks, machines or operators failed", Args: cli.Exactly(0),
 		Long: "Shows the effect of permanently losing the given operators, zones or nodes at the same time:\n" +
 			"which segments could not be rebuilt, which snapshots or buckets need them, and whether a backup would still\n" +
 			"be possible. The holders are checked as in holdfast status, and shards that are missing now\n" +

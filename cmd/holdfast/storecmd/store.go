@@ -14,7 +14,7 @@ import (
 // Command returns holdfast store.
 func Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "store", Short: "manage the disks of a store on this machine", GroupID: cli.GroupMerchant,
+		Use: "store", Short: "manage the disks of a store on this machine",
 		Example: "  holdfast store list\n  holdfast store add /mnt/c\n  holdfast store replace /mnt/b /mnt/d --phrase-file kit.txt",
 	}
 	c.AddCommand(listCommand(a), addCommand(a), replaceCommand(a), freeCommand(a), retireCommand(a), runCommand(a), stopCommand(a))

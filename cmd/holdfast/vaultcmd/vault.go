@@ -22,7 +22,7 @@ import (
 
 func VaultCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "vault", Short: "create, join, show, change and move vaults", GroupID: cli.GroupMerchant,
+		Use: "vault", Short: "create, join, show, change and move vaults",
 		Example: "  holdfast vault create shop --bootstrap ADDR\n  holdfast vault join --request join.txt\n  holdfast vault show",
 	}
 	c.AddCommand(vaultCreate(a), vaultJoin(a), vaultShow(a), vaultList(a), vaultDevice(a), vaultChange(a), vaultPointer(a), vaultPaper(a))

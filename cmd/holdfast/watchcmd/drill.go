@@ -62,7 +62,7 @@ func DrillCommand(a *cli.App) *cobra.Command {
 	var shares, bootstrap []string
 	var offsite fromcopy.Flags
 	c := &cobra.Command{
-		Use: "drill", Short: "prove that the backups can be restored, and estimate how long that takes", GroupID: cli.GroupRecovery, Args: cli.Exactly(0),
+		Use: "drill", Short: "prove that the backups can be restored, and estimate how long that takes", Args: cli.Exactly(0),
 		Long: "Restores random files of the newest snapshot of every source, as a new machine would: with an\n" +
 			"empty cache, and each segment from a random k of its n operators. The files are verified and\n" +
 			"discarded. With --scratch they are written as by restore --all-hosts, and --exec can check them.\n\n" +

@@ -19,7 +19,7 @@ import (
 // LossCommand returns holdfast loss.
 func LossCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
-		Use: "loss", Short: "list sudden losses of data, and accept those that were intended", GroupID: cli.GroupMerchant,
+		Use: "loss", Short: "list sudden losses of data, and accept those that were intended",
 		Long: "When a source, a bucket or the pins suddenly lose much of their data, holdfast raises an alarm,\n" +
 			"and jobs and gateways keep the last state before the loss. Both last until you accept the loss.",
 		Example: "  holdfast loss list\n  holdfast loss accept --bucket scratch",

@@ -16,7 +16,7 @@ import (
 func NewsCommand(a *cli.App) *cobra.Command {
 	var all, seen, verbose bool
 	c := &cobra.Command{
-		Use: "news", Short: "list changes to the vault: rules, devices, requests, deletions", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "news", Short: "list changes to the vault: rules, devices, requests, deletions", Args: cli.Exactly(0),
 		Long: "Lists the events in the vault that have not been acknowledged on this machine. backup, snapshots\n" +
 			"and status also show them, until you run holdfast news --seen. Events that can still be vetoed\n" +
 			"or undone come first, and are shown once more before their deadline. holdfast watch forwards\n" +

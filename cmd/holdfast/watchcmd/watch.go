@@ -44,7 +44,7 @@ func (f *WatchFlags) add(c *cobra.Command) {
 func WatchCommand(a *cli.App) *cobra.Command {
 	var f WatchFlags
 	c := &cobra.Command{
-		Use: "watch", Short: "forward a vault's news to a command, a webhook or by mail", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
+		Use: "watch", Short: "forward a vault's news to a command, a webhook or by mail", Args: cli.Exactly(0),
 		Long: "Checks a vault for news at regular intervals, prints it, and forwards it. It runs on any\n" +
 			"machine, including a guardian's: it needs the vault's ID and the address of a node, but no read\n" +
 			"rights. A failed delivery is retried at the next check. It reports each drill, and sends a\n" +
