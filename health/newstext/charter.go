@@ -24,14 +24,6 @@ func versionChanges(before, after ledger.Charter) (all []string) {
 	if before.GuardedMembers != after.GuardedMembers {
 		all = append(all, approvalText(after))
 	}
-	if before.Follow != after.Follow {
-		all = append(all, FollowText(after))
-	}
-	for _, o := range after.Declined {
-		if before.Follows() && !before.Declines(o) {
-			all = append(all, "the members may not bring in operator "+o.Short())
-		}
-	}
 	return all
 }
 

@@ -35,7 +35,8 @@ const (
 
 	RuleGuardians Rule = "guardians" // lists
 	RuleMembers   Rule = "members"
-	RuleHolders   Rule = "holders" // operators besides the members
+	RuleHolders   Rule = "holders"  // operators besides the members
+	RuleDeclined  Rule = "declined" // operators that the members may not bring in
 
 	RuleShares     Rule = "shares" // replaced, with nothing to compare
 	RuleEncryption Rule = "encryption_key"
@@ -108,7 +109,7 @@ func Changes(before, after ledger.Charter) (all []Change) {
 
 // settingsOf returns a charter's settings as the After of each rule.
 func settingsOf(c ledger.Charter) []Change {
-	var guardians, members, holders []Party
+	var guardians, members, holders, declined []Party
 	for _, g := range c.Guardians {
 		guardians = append(guardians, Party{Name: g.Name, Key: g.Key})
 	}
@@ -121,6 +122,9 @@ func settingsOf(c ledger.Charter) []Change {
 			holders = append(holders, Party{Name: candidate.Name, Key: key})
 		}
 	}
+	for _, key := range c.Declined {
+		declined = append(declined, Party{Key: key})
+	}
 	number := func(r Rule, u Unit, n int64) Change { return Change{Rule: r, Unit: u, After: Value{Number: n}} }
 	list := func(r Rule, l []Party) Change { return Change{Rule: r, Unit: Parties, After: Value{List: l}} }
 	past, _ := longpast.Stated(c)
@@ -132,6 +136,6 @@ func settingsOf(c ledger.Charter) []Change {
 		list(RuleMembers, members), list(RuleHolders, holders), number(RuleOperators, Count, int64(c.Operators())),
 		number(RuleGuarded, Switch, on[c.GuardedMembers]), number(RuleCodeK, Count, int64(c.Code.K)), number(RuleCodeN, Count, int64(c.Code.N)),
 		number(RuleVersion, Count, c.V), number(RuleKeepMonthly, Count, int64(past.Monthly)), number(RuleKeepYearly, Count, int64(past.Yearly)),
-		number(RuleAbsentAfter, Seconds, c.Follow.AbsentAfter),
+		number(RuleAbsentAfter, Seconds, c.Follow.AbsentAfter), list(RuleDeclined, declined),
 	}
 }

@@ -265,7 +265,7 @@ func ruleName(r visit.Rule) string {
 		visit.RuleGuarded: "guarded membership", visit.RuleRecovery: "recovery by guardians", visit.RuleHolders: "other operators",
 		visit.RuleShares: "guardians' shares", visit.RuleEncryption: "key for new data",
 		visit.RuleKeepMonthly: "months of the long past", visit.RuleKeepYearly: "years of the long past",
-		visit.RuleAbsentAfter: "operators admit others, and replace one that is absent for",
+		visit.RuleDeclined: "declined operators", visit.RuleAbsentAfter: "operators admit others, and replace one that is absent for",
 	}[r], string(r))
 }
 

@@ -113,7 +113,7 @@ func (s *session) tellOldNode(v *vault.Session) {
 			continue
 		}
 		remove := "holdfast network remove " + p.Fingerprint()
-		if slices.ContainsFunc(c.Members, func(m ledger.Member) bool { return m.Operator == p.Key }) {
+		if _, votes := c.Member(p.Key); votes && !c.Follows() {
 			s.todo("old_node", "The old machine also ran a node of your vault. If that node is gone, "+
 				"ask the operators to run the first command. Then run the second:", remove, replace)
 		} else {
@@ -128,8 +128,11 @@ func (s *session) tellOldNode(v *vault.Session) {
 	default:
 		s.todo("old_node", "If the old machine also ran a node that has not moved, that node is gone too, and every vault on it has a smaller margin. "+
 			"Its saved keys bring it back, and no vault has to replace it:", "holdfast node resume --saved-keys FILE")
+		then, commands := "Then join:", []string{"holdfast network join CODE --offer SIZE"}
+		if !c.Follows() {
+			then, commands = "Then join, and replace the node in your vault:", append(commands, replace)
+		}
 		s.todo("old_node", "Without saved keys, you must join anew. "+thisnode.CostOfJoining+" "+
-			"Ask an operator for a new invitation, and have the operators remove the old machine. "+
-			"Then join, and replace the node in your vault:", "holdfast network join CODE --offer SIZE", replace)
+			"Ask an operator for a new invitation, and have the operators remove the old machine. "+then, commands...)
 	}
 }

@@ -208,7 +208,7 @@ func (s *session) unguardedTexts() []string {
 		deletes = "the kit alone can delete everything, and on this machine at once"
 	}
 	risks := []string{"if you lose the kit and this machine, the vault is lost", deletes, "you can never lower a waiting time"}
-	if follow, _ := s.plan.Follow(); follow.AbsentAfter > 0 { // the creation reports what cannot follow
+	if consent, _ := s.plan.Follow(); consent.AbsentAfter > 0 { // the creation reports what cannot follow
 		return risks
 	}
 	return append(risks, replace)
@@ -227,5 +227,10 @@ func (s *session) noteMissed(wanted []setup.Operator) {
 	if err := follow.SaveMissed(s.plan.Home.Dir, s.plan.Written.Vault, keys); err != nil {
 		s.Warn("%v", err)
 	}
-	s.todo("add_operators", "The vault was made without "+namesOf(missed)+", which could not take data. When that has changed, run:", health.HintFollow)
+	without := "The vault was made without " + namesOf(missed) + ", which could not take data. When that has changed, "
+	if consent, _ := s.plan.Follow(); consent.AbsentAfter > 0 { // the vault exists, so there is no error
+		s.todo("add_operators", without+"the other operators run:", "holdfast network admit NAME")
+		return
+	}
+	s.todo("add_operators", without+"run:", health.HintFollow)
 }
