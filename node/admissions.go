@@ -16,7 +16,6 @@ import (
 	"holdfast/p2p/followrpc"
 	"holdfast/p2p/network"
 	"holdfast/p2p/networkrpc"
-	"holdfast/p2p/rpc"
 )
 
 // This file holds how a node finds the servers of other operators, and who has admitted them.
@@ -148,25 +147,18 @@ func (n *Node) viewAdmissions(ctx context.Context) admission.Overview {
 	ctx, cancel := context.WithTimeout(ctx, roundWait)
 	defer cancel()
 	own := admission.Report{Server: n.keys.Cert.Server(), Admissions: n.toldAdmissions(ctx, true)}
-	client := followrpc.Client{Opener: rpc.Over[p2p.Stream](n.host)}
-	ask := func(node ident.PublicKey) (r admission.Report) {
-		limited, cancel := context.WithTimeout(ctx, admissionWait)
-		defer cancel()
-		told, err := client.Admissions(limited, node, true)
-		if err != nil {
-			return r
-		}
-		return admission.Report{Server: n.greetServer(limited, node), Admissions: told}
-	}
-	reports := append(fan.Map(n.nodesToAsk(own), peers.SampleSize, ask), own)
-	reports = slices.DeleteFunc(reports, func(r admission.Report) bool { return r.Server.Node.IsZero() })
+	reports := append(admission.Ask(ctx, n.host, n.nodesToAsk(own), admissionWait), own)
 	var newcomers []ledger.Server
 	for _, r := range reports {
 		if n.isCurrentOperator(r.Server.Operator) {
 			newcomers = append(newcomers, r.Server)
 		}
 	}
-	return admission.Summarize(reports, newcomers)
+	overview := admission.Summarize(reports, newcomers)
+	if n.keeper == nil || n.keeper.List() == nil {
+		return overview
+	}
+	return overview.InList(n.keeper.List())
 }
 
 // nodesToAsk returns the other nodes of the list, the book and this node's vaults. An open network has no list, so

@@ -17,6 +17,8 @@ func actions() []action {
 		{Name: "keep-line", Template: "friend", Form: newLineForm, Do: makeNewLine},
 		{Name: "create", Form: createForm, Do: createNetwork},
 		{Name: "invite", Form: inviteForm, Do: inviteShop},
+		{Name: "admit", Form: admitForm, Do: admitServer},
+		{Name: "unadmit", Form: unadmitForm, Do: unadmitServer},
 		{Name: "host-name", Form: hostNameForm, Do: setHostName},
 		{Name: "address", Form: addressForm, Do: showAddress},
 		{Name: "mend", Form: mendForm, Do: mendAddress},

@@ -71,5 +71,9 @@ func inviteShop(_ context.Context, o *order) (report, error) {
 		return o.failed(heard, err)
 	}
 	done := concern{Tone: good, Text: say("shop_send", "name", inv.Name), Next: say("shop_send_next", "time", inv.Expires)}
-	return report{concern: done, Lines: []copyLine{{say("join_line"), inv.Code}}}, nil
+	r := report{concern: done, Lines: []copyLine{{say("join_line"), inv.Code}}}
+	if known := o.network.peek().Value.Admissions; known.Following && !inv.Merchant {
+		r.Points = []phrase{say("shop_admission", "n", known.Quorum, "names", operatorNames(known.Deciders))}
+	}
+	return r, nil
 }

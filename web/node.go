@@ -79,6 +79,10 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 	s.network.renewFor(r)
 	view := s.nodeView(patience)
 	view.Network, view.Actions = s.participants(), []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
+	view.Also = append(view.Also, s.admissionRows(view.Network)...)
+	if view.Network.Admissions.Following {
+		view.Actions = append(view.Actions, s.button("unadmit"))
+	}
 	if view.Status != nil && view.Status.Backups.HasElsewhere() && view.Network.backups != nil {
 		view.Backups = participantVaults(view.Network.backups)
 	}

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"holdfast/app/site"
+	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/node/admission"
 	"holdfast/node/backupwatch"
 	"holdfast/p2p/network/pass"
 )
@@ -14,9 +16,11 @@ import (
 const networkEvery = time.Minute
 
 type participantsView struct {
-	Name   string
-	View   site.View // without rows in an open network
-	Unread string    // in English
+	Name       string
+	View       site.View     // without rows in an open network
+	Server     ledger.Server // this machine's
+	Admissions admission.Overview
+	Unread     string // in English
 
 	backups *backupwatch.Report // with what other members say; nil unless the node has told that
 }
@@ -60,14 +64,16 @@ func participantVaults(r *backupwatch.Report) (rows []participantVault) {
 }
 
 func (c Config) lookAtNetwork(ctx context.Context) (participantsView, error) {
-	v, err := site.Site{Home: c.Home.Dir, Dir: c.NodeDir}.Look(ctx, site.Patience)
+	here := site.Site{Home: c.Home.Dir, Dir: c.NodeDir}
+	v, err := here.Look(ctx, site.Patience)
 	switch {
 	case errors.Is(err, pass.ErrNone):
-		return participantsView{}, nil
+		admissions, _ := node.ViewAdmissions(ctx, c.NodeDir) // the node's status says why it does not answer
+		return participantsView{Server: here.Server(), Admissions: admissions}, nil
 	case err != nil:
 		return participantsView{}, err
 	}
-	view := participantsView{Name: v.List.Name(), View: v}
+	view := participantsView{Name: v.List.Name(), View: v, Server: here.Server(), Admissions: v.Admissions}
 	if v.HasNode {
 		outlook, _ := node.AskOutlook(ctx, c.NodeDir) // the node's status has the rest, and says why it does not answer
 		view.backups = outlook.Backups

@@ -118,10 +118,10 @@ func enteredOf(n *pass.Network) Entered {
 	return Entered{List: n.List, Self: self}
 }
 
-// admission has a network admit a node.
-type admission func(participants.NewNode) (*pass.Network, error)
+// admitter has a network admit a node.
+type admitter func(participants.NewNode) (*pass.Network, error)
 
-func (s Site) enter(ctx context.Context, name string, o Offer, admit admission) (e Entered, err error) {
+func (s Site) enter(ctx context.Context, name string, o Offer, admit admitter) (e Entered, err error) {
 	key := s.OperatorKey()
 	if o.OperatorKey != "" { // a second node has its operator's name, whatever the invitation calls it
 		key = o.OperatorKey
@@ -151,7 +151,7 @@ func (s Site) enter(ctx context.Context, name string, o Offer, admit admission) 
 	return e, err
 }
 
-func (s Site) admitNew(m sockets.Machine, c identity.DraftConfig, admit admission) (n *pass.Network, err error) {
+func (s Site) admitNew(m sockets.Machine, c identity.DraftConfig, admit admitter) (n *pass.Network, err error) {
 	if c.Config.Capacity, err = fitDisk(s.Dir, c.Config.Capacity); err != nil {
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func (s Site) admitNew(m sockets.Machine, c identity.DraftConfig, admit admissio
 }
 
 // admitAgain repeats the admission with the keys of the node in the folder. It closes no node of an open network.
-func (s Site) admitAgain(name, networkName string, admit admission) (*pass.Network, error) {
+func (s Site) admitAgain(name, networkName string, admit admitter) (*pass.Network, error) {
 	keys, err := identity.ReadKeys(s.Dir)
 	switch {
 	case err != nil:

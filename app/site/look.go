@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/node/admission"
 	"holdfast/node/identity"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
@@ -25,6 +26,8 @@ type View struct {
 	List *network.List
 	Self ident.PublicKey // the site's participant; zero if it has neither pass nor node
 	Rows []census.Row
+
+	Admissions admission.Overview
 
 	HasNode bool // the site has a node of this network, which need not run
 
@@ -52,6 +55,9 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 		defer h.Close()
 		reports = survey(ctx, k.Network, h, wait)
 		greetAll(ctx, h, reports, wait)
+		if k.List != nil {
+			v.Admissions = s.admissionsIn(ctx, h, k.List, reports, wait)
+		}
 		if n, sole := p2p.SoleEntrance(h.Known()); sole && k.List != nil {
 			p, _ := k.List.OfNode(n.Certificate.Node)
 			v.Entrance = p.Label

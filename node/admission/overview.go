@@ -14,6 +14,8 @@ import (
 // Overview says whose admission is missing. It rests on the nodes' unsigned word, and is only for people.
 type Overview struct {
 	Following bool       `cbor:"following"`          // some vault follows its operators
+	Deciders  []Operator `cbor:"deciders,omitempty"` // the members of those vaults
+	Quorum    int        `cbor:"quorum"`             // the largest of those vaults
 	Waiting   []Waiting  `cbor:"waiting,omitempty"`  // sorted by name
 	Unseated  []Operator `cbor:"unseated,omitempty"` // have lost a vote, and do not answer
 }
@@ -21,6 +23,7 @@ type Overview struct {
 // Waiting is a server that some following vault does not name yet.
 type Waiting struct {
 	Server     ledger.Server `cbor:"server"`
+	Ref        string        `cbor:"ref"` // names it in a command
 	AdmittedBy []Operator    `cbor:"by,omitempty"`
 	Vaults     int           `cbor:"vaults"`            // that do not name it
 	Lacking    int           `cbor:"lacking"`           // those of them without a quorum for it
@@ -37,7 +40,8 @@ type Operator struct {
 
 // Report is the answer of one server.
 type Report struct {
-	Server ledger.Server
+	Server  ledger.Server
+	Stopped bool // it is this machine's, and has not answered
 	followrpc.Admissions
 }
 
@@ -55,6 +59,10 @@ func Summarize(reports []Report, newcomers []ledger.Server) Overview {
 		return cmp.Or(cmp.Compare(a.Server.Name, b.Server.Name), a.Server.Operator.Compare(b.Server.Operator))
 	})
 	for _, c := range circles {
+		o.Quorum = max(o.Quorum, c.Quorum)
+		for _, s := range c.Endorsers {
+			o.Deciders = withOperator(o.Deciders, s, false)
+		}
 		for _, s := range c.Candidates {
 			answers := slices.ContainsFunc(reports, func(r Report) bool { return r.Server.Operator == s.Operator })
 			if !answers && slices.Contains(c.Unseated, s.Operator) {
@@ -98,7 +106,7 @@ func keyOf(c followrpc.Circle) string {
 }
 
 func waitingOf(s ledger.Server, circles []followrpc.Circle, reports []Report) Waiting {
-	w := Waiting{Server: s}
+	w := Waiting{Server: s, Ref: s.Operator.String()}
 	for _, r := range reports {
 		if r.Admits(s) {
 			w.AdmittedBy = withOperator(w.AdmittedBy, r.Server, false)
@@ -125,7 +133,7 @@ func (w *Waiting) count(c followrpc.Circle, reports []Report) {
 		case i >= 0 && reports[i].Admits(w.Server):
 			needed--
 		default:
-			missing = withOperator(missing, m, i < 0)
+			missing = withOperator(missing, m, i < 0 || reports[i].Stopped)
 		}
 	}
 	if needed > 0 {

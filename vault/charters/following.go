@@ -59,7 +59,7 @@ type Site struct {
 //
 // SPEC: A new vault in a closed network follows if it has at least four members, none in an own store, and all nodes read version 3.
 func (f Following) Decide(at Site) (ledger.Follow, error) {
-	isDefault := f.Consent == Unsaid && at.Closed && followsByDefault
+	isDefault := f.Consent == Unsaid && at.Closed
 	if !isDefault && f.Consent != Given {
 		return ledger.Follow{}, nil
 	}
@@ -72,8 +72,6 @@ func (f Following) Decide(at Site) (ledger.Follow, error) {
 	}
 	return ledger.Follow{}, err
 }
-
-const followsByDefault = false
 
 // check refuses a time or members with which no vault follows.
 func (f Following) check(network string, zones []string) error {

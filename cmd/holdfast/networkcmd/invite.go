@@ -46,6 +46,9 @@ func networkInvite(a *cli.App) *cobra.Command {
 				return orderRefused(s, err)
 			}
 			printInvitation(a, s, t, inv)
+			if !t.Merchant && !isLoneStore(s) {
+				sayWhoAdmits(c.Context(), a, s, t.Name)
+			}
 			return a.Written(nil, "free disk space and run the same command again")
 		},
 	}

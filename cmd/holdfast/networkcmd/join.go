@@ -93,6 +93,9 @@ func runJoin(ctx context.Context, a *cli.App, s site.Site, inv invitation.Networ
 	if replacesOperator(e) {
 		a.Say("the network has an earlier %s, which the operators remove if its node is lost for good. %s", e.Self.Name, thisnode.CostOfJoining)
 	}
+	if e.Self.Operator {
+		sayAwaited(ctx, a, s, e.Self.Key)
+	}
 	if !sayUnclaimed(a, e.List, e.Self.Key) {
 		a.Say("next: %sholdfast network status; to back up this machine: holdfast setup PATH", startFirst(e))
 	}

@@ -20,9 +20,9 @@ func NetworkCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "network", Short: "create or join a closed network, and invite others to it",
 		Example: "  holdfast network create high-street --name bakery --offer 500GB\n  holdfast network invite books\n" +
-			"  holdfast network join CODE --offer 500GB\n  holdfast network status",
+			"  holdfast network join CODE --offer 500GB\n  holdfast network admit books\n  holdfast network status",
 	}
-	c.AddCommand(networkCreate(a), networkInvite(a), networkJoin(a), networkStatus(a), networkRemove(a), networkClaim(a), networkMend(a))
+	c.AddCommand(networkCreate(a), networkInvite(a), networkJoin(a), networkAdmit(a), networkStatus(a), networkRemove(a), networkClaim(a), networkMend(a))
 	return cli.Group(c)
 }
 
@@ -47,7 +47,7 @@ func orderRefused(s site.Site, err error) error {
 	}
 	if n, none := pass.Open(s.Home); none == nil && n.List != nil {
 		if self, ok := n.List.Participant(n.Self); ok && !self.Operator {
-			return exit.WithHint(errors.New("only operators invite and vote, and this machine takes part as a merchant"), exit.NoRight,
+			return exit.WithHint(errors.New("only operators invite, admit and vote, and this machine takes part as a merchant"), exit.NoRight,
 				"ask one of the operators that holdfast network status lists")
 		}
 	}

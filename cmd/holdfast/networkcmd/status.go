@@ -61,10 +61,11 @@ type networkLook struct {
 func lookOf(v site.View, backups *backupwatch.Report, found []backupwatch.Finding) networkLook {
 	c := censusOf(v.Rows)
 	reach := backupwatch.Finding{Text: c.verdict(), NeedsPerson: len(c.unreachable) > 0, Next: nextForOperators(v.Rows)}
+	verdict := append([]backupwatch.Finding{reach}, found...)
 	if len(found) > 0 && found[0].NeedsPerson {
-		return networkLook{v, backups, append(found, reach)}
+		verdict = append(found, reach)
 	}
-	return networkLook{v, backups, append([]backupwatch.Finding{reach}, found...)}
+	return networkLook{v, backups, append(verdict, admissionFindings(v.Admissions, v.Self)...)}
 }
 
 func (s *statusCommand) look(ctx context.Context) (networkLook, error) {

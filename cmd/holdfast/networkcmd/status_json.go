@@ -18,6 +18,8 @@ type statusMessage struct {
 	Majority     int               `json:"votes_needed"`
 	Participants []participantJSON `json:"participants"`
 
+	Waiting []waitingJSON `json:"awaiting_admission,omitempty"` // servers that some vault which follows its operators does not use yet
+
 	Verdict        []string            `json:"verdict"`           // in words, the worst first
 	NeedsAttention bool                `json:"needs_attention"`   // --exit-code fails
 	Backups        *backupwatch.Report `json:"backups,omitempty"` // absent unless this machine's node answers
@@ -71,7 +73,7 @@ func messageOf(v networkLook) statusMessage {
 	c := censusOf(v.Rows)
 	m := statusMessage{
 		Operators: c.operators, Reachable: c.reachable(), Merchants: c.merchants,
-		NeedsAttention: v.verdict[0].NeedsPerson, Backups: v.backups,
+		NeedsAttention: v.verdict[0].NeedsPerson, Backups: v.backups, Waiting: waitingListJSON(v.Admissions),
 	}
 	for _, f := range v.verdict {
 		m.Verdict = append(m.Verdict, f.Text)

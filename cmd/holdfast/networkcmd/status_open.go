@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/node"
 	"holdfast/node/backupwatch"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
@@ -21,7 +22,8 @@ func (s *statusCommand) runOpen(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v, err := site.Site{Home: home.Dir, Dir: s.dir}.LookOpen(ctx, home, s.wait)
+	here := site.Site{Home: home.Dir, Dir: s.dir}
+	v, err := here.LookOpen(ctx, home, s.wait)
 	if err != nil {
 		return err
 	}
@@ -36,13 +38,19 @@ func (s *statusCommand) runOpen(ctx context.Context) error {
 	} else {
 		verdict = append(found, verdict...) // without participants, each of them needs a person
 	}
+	own := here.Server()
+	admissions, _ := node.ViewAdmissions(ctx, s.dir) // only a running node knows whom to ask
+	verdict = append(verdict, admissionFindings(admissions, own.Operator)...)
 	if s.JSON {
-		m := messageOf(networkLook{site.View{Rows: rows}, v.Backups, verdict})
+		m := messageOf(networkLook{site.View{Rows: rows, Admissions: admissions}, v.Backups, verdict})
 		m.Network, m.Open = v.Name, true
 		s.Emit(m)
 	} else {
 		printVerdict(s.App, v.Name+" (open)", verdict)
 		printOpenNodes(s.App, rows)
+		if v.HasNode {
+			printWrapped(s.App, "", "to be admitted, give other operators your key "+own.Operator.String()+" and your server's fingerprint "+own.Fingerprint())
+		}
 		printBackups(s.App, v.Backups, c.reachable() < c.operators)
 	}
 	if c.reachable() == 0 {

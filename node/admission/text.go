@@ -1,0 +1,80 @@
+package admission
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/prose"
+	"holdfast/p2p/network"
+)
+
+// InList returns the overview in the names of a closed network's list, without the operators that it has removed.
+// A node chooses the name in its certificate itself.
+func (o Overview) InList(l *network.List) Overview {
+	isRemoved := func(key ident.PublicKey) bool {
+		p, _ := l.Participant(key)
+		return p.State == network.Removed
+	}
+	labelled := func(list []Operator) []Operator {
+		list = slices.Clone(list)
+		for i, op := range list {
+			if p, ok := l.Participant(op.Key); ok {
+				list[i].Name = p.Label
+			}
+		}
+		return list
+	}
+	o.Deciders = labelled(o.Deciders)
+	o.Unseated = slices.DeleteFunc(labelled(o.Unseated), func(op Operator) bool { return isRemoved(op.Key) })
+	o.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), func(w Waiting) bool { return isRemoved(w.Server.Operator) })
+	for i := range o.Waiting {
+		w := &o.Waiting[i]
+		w.AdmittedBy, w.Missing = labelled(w.AdmittedBy), labelled(w.Missing)
+		if p, ok := l.Participant(w.Server.Operator); ok {
+			w.Server.Name, w.Ref = p.Label, refOf(p)
+		}
+	}
+	return o
+}
+
+// refOf returns what names a participant, and only that one, in a command.
+func refOf(p network.Participant) string {
+	if p.Label == p.Name {
+		return p.Name
+	}
+	return p.Fingerprint()
+}
+
+// Of returns what an operator's server waits for.
+func (o Overview) Of(operator ident.PublicKey) (Waiting, bool) {
+	i := slices.IndexFunc(o.Waiting, func(w Waiting) bool { return w.Server.Operator == operator })
+	if i < 0 {
+		return Waiting{}, false
+	}
+	return o.Waiting[i], true
+}
+
+// Awaits reports whether a vault lacks an operator's admission of the server.
+func (w Waiting) Awaits(operator ident.PublicKey) bool {
+	return slices.ContainsFunc(w.Missing, func(op Operator) bool { return op.Key == operator })
+}
+
+// Text says whose admission is missing.
+func (w Waiting) Text() string {
+	if w.Lacking == 0 {
+		return fmt.Sprintf("%s is admitted, and %s will take it in", w.Server.Name, prose.Plural(w.Vaults, "vault"))
+	}
+	return fmt.Sprintf("%s needs %s before %s can use it; missing: %s",
+		w.Server.Name, prose.Plural(w.Needed, "more admission"), prose.Plural(w.Lacking, "vault"), Names(w.Missing))
+}
+
+// Names lists operators for people.
+func Names(list []Operator) string {
+	names := make([]string, len(list))
+	for i, op := range list {
+		names[i] = op.Name + prose.Mark(op.Silent, " (does not answer)")
+	}
+	return strings.Join(names, ", ")
+}
