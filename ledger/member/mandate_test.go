@@ -28,7 +28,7 @@ func TestMembersReplaceAFounder(t *testing.T) {
 	g.restart(newcomer)
 	_, err := g.stores[3].TakeTurn(g.id())
 	wantErr(t, err, ledger.ErrNotMember)
-	g.run(g.lane, g.snapshot(g.lane, "after", 1), 0, 1, newcomer)
+	g.append(g.lane, g.snapshot(g.lane, "after", 1))
 	if _, stored := g.stores[0].Mandate(g.id()); stored {
 		t.Error("a mandate outlasts its charter")
 	}

@@ -14,9 +14,7 @@ func (y *years) cheatsTurn() {
 		return
 	}
 	if y.hoarded > 0 && y.hasQuorum() { // it shows a stale mandate, and gets a renewal
-		y.renewals++
 		y.succeed(y.members)
-		y.require(y.renewals <= 24, noWaste)
 		return
 	}
 	y.asked = y.asked || y.random.IntN(400) == 0
@@ -29,6 +27,11 @@ func (y *years) cheatsTurn() {
 		if s.out != nil && s.out.operator == cheat {
 			y.leaving = y.weak != leaveIsForgotten
 			y.hoarded = y.today
+			// Where the honest members alone are no quorum, it can waste the year's charters, or stop the vault.
+			if y.hasMandate(s, false, true) {
+				y.wasted++
+			}
+			y.require(y.wasted <= 24, noWaste)
 			return
 		}
 		s.recipient += y.random.IntN(2)
@@ -102,10 +105,11 @@ func (y *years) readCold() {
 
 // happen plays the events of one day. A split is the absence of several nodes at once.
 func (y *years) happen(thief bool) {
-	o := 1 + y.random.IntN(operators-1)
 	switch y.random.IntN(60) {
 	case 0:
-		y.admitted[o] = true
+		for range 1 + y.random.IntN(operators) {
+			y.admitted[y.random.IntN(operators)] = true
+		}
 	case 1:
 		until := y.today + []int{3, 20, 40, 70}[y.random.IntN(4)]
 		for _, other := range y.random.Perm(operators - 1)[:1+y.random.IntN(3)] {

@@ -49,11 +49,13 @@ func (w *world) rotate() {
 			w.interrupt()
 			continue
 		}
+		d := w.members[driver].stored
+		expires := d != nil && !w.isStale(d) && w.now+turnLength-d.created >= day // then the turn after it renews
 		w.takeTurn(driver)
 		if w.successor() != nil {
 			return
 		}
-		w.require(!allFrozen, nextTurnEnds)
+		w.require(!allFrozen || expires, nextTurnEnds)
 	}
 	w.require(false, freezeEnds)
 }

@@ -79,7 +79,7 @@ type years struct {
 
 	members, candidates, base []server
 	recipient                 int
-	charters, renewals        int
+	charters, wasted          int
 
 	admitted [operators]bool           // by all honest operators
 	back     [operators]int            // the day from which an operator's node runs again
