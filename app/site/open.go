@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/node"
 	"holdfast/node/backupwatch"
@@ -133,10 +134,20 @@ func (v *OpenView) greet(ctx context.Context, h *p2p.Host) {
 		row.Answers, row.Relayed, row.Leaving = true, len(n.Via) > 0, n.State == p2p.Draining
 		row.Free, row.AwayUntil = n.Space, time.Time{}
 	}
-	for _, n := range h.Known() { // the signed record of a silent node is there too
-		isListed := slices.ContainsFunc(v.Nodes, func(row OpenNode) bool { return row.Node == n.Certificate.Node })
-		if isListed && n.StateAt(now) == p2p.Away {
+	for _, n := range answered {
+		if n.StateAt(now) == p2p.Away {
 			v.row(node.Partner{Node: n.Certificate.Node}).AwayUntil = n.Until
+		}
+	}
+	// A silent node's own record in the DHT tells of an absence too.
+	silent := slices.DeleteFunc(slices.Clone(v.Nodes), func(n OpenNode) bool { return n.Answers || !n.AwayUntil.IsZero() })
+	records := fan.Map(silent, fan.All, func(n OpenNode) p2p.Node {
+		record, _ := h.Node(ctx, n.Node) // without one, it has announced nothing
+		return record
+	})
+	for i, record := range records {
+		if record.StateAt(now) == p2p.Away {
+			v.row(silent[i].Partner).AwayUntil = record.Until
 		}
 	}
 }

@@ -35,10 +35,10 @@ func TestAConsentIsSpelledOut(t *testing.T) {
 	follows := ledgertest.NewFollowingVault("street", 4).Charter
 	fixed := follows
 	fixed.Follow = ledger.Follow{}
-	if got := strings.Join(changes(fixed, follows), ", "); !strings.Contains(got, "without the owner") || !strings.Contains(got, "30d") {
+	if got := strings.Join(changes(fixed, follows), ", "); !strings.Contains(got, "they admit newcomers") || !strings.Contains(got, "30d") {
 		t.Error(got)
 	}
-	if got := strings.Join(changes(follows, fixed), ", "); got != "only the owner changes the operators" {
+	if got := strings.Join(changes(follows, fixed), ", "); !strings.Contains(got, "only the kit") {
 		t.Error(got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/p2p/network"
 	"holdfast/p2p/networkrpc"
@@ -14,6 +15,8 @@ import (
 
 // This file holds how a node that is no member of a participant's vault shows what the members see. It raises no alarm
 // by that.
+
+const longestNames = 1 << 10 // bytes; a member names only the first few
 
 // isJudgement reports whether a member has found that state in its own ledger.
 func (s State) isJudgement() bool { return s == OnTime || s == Missed || s == Silent }
@@ -46,7 +49,7 @@ func (p Participant) lent() networkrpc.Backups {
 	v := p.Vaults[0]
 	b.Vault, _ = ident.ParseCID(v.ID) // without it, only the state is shown
 	if m := v.Margin; m != nil {
-		b.Level = string(m.Level)
+		b.Level, b.Missing = string(m.Level), m.Missing
 		b.StopAfter, b.GoneAfter = uint16(m.BackupsStopAfter), uint16(m.DataGoneAfter)
 	}
 	return b
@@ -81,6 +84,7 @@ func (p Participant) judgedBy(b networkrpc.Backups, now time.Time) Participant {
 	newest.Known, newest.LastBackup = true, p.LastBackup
 	if level := margin.Level(b.Level); level == margin.Whole || level.NeedsPerson() {
 		newest.Margin = &margin.Report{Margin: margin.Margin{BackupsStopAfter: int(b.StopAfter), DataGoneAfter: int(b.GoneAfter)}, Level: level}
+		newest.Margin.Missing = visible.Text(b.Missing[:min(len(b.Missing), longestNames)])
 	}
 	p.Vaults = markOlder(append([]Vault{newest}, p.Vaults...))
 	return p

@@ -102,6 +102,7 @@ type Backups struct {
 	Level     string    `cbor:"level,omitempty"` // of that vault's margin; empty if it is not known
 	StopAfter uint16    `cbor:"stop,omitempty"`  // losses
 	GoneAfter uint16    `cbor:"gone,omitempty"`
+	Missing   string    `cbor:"missing,omitempty"` // the members without whom no backup is possible, in words
 }
 
 func (a About) valid() bool {

@@ -42,7 +42,7 @@ type participantJSON struct {
 	Role        string                 `json:"role"`  // operator or merchant
 	State       string                 `json:"state"` // current, departed (all its nodes are leaving) or removed
 	Self        bool                   `json:"self"`
-	Since       cli.Time               `json:"since,omitzero"`
+	Since       *cli.Time              `json:"since,omitzero"`
 	InvitedBy   *messages.Participant  `json:"invited_by,omitempty"` // the founder has none
 	Quota       int64                  `json:"quota,omitempty"`      // a merchant's bytes on each node; 0 for no limit
 	Votes       []messages.Participant `json:"removal_votes,omitempty"`
@@ -59,7 +59,7 @@ type nodeJSON struct {
 	Leaving bool   `json:"leaving"`
 	Refusal string `json:"refusal,omitempty"` // the reason, if it counts as silent because it has refused
 
-	AwayUntil cli.Time `json:"away_until,omitzero"` // the end of an absence that it has announced
+	AwayUntil *cli.Time `json:"away_until,omitempty"` // the end of an absence that it has announced
 }
 
 func statusMessageOf(v networkLook) statusMessage {
@@ -81,13 +81,13 @@ func messageOf(v networkLook) statusMessage {
 	for _, r := range v.Rows {
 		p := participantJSON{
 			Name: r.Name, Fingerprint: r.Fingerprint(), Key: r.Key.String(), Role: roleOf(r.Participant), State: string(r.State),
-			Self: r.Self, Since: cli.Time(r.Since), InvitedBy: inviterJSON(r.Inviter), Quota: r.Quota,
+			Self: r.Self, Since: cli.TimeIfSet(r.Since), InvitedBy: inviterJSON(r.Inviter), Quota: r.Quota,
 		}
 		for _, voter := range r.Voters {
 			p.Votes = append(p.Votes, messages.Participant{Name: voter.Name, Fingerprint: voter.Fingerprint()})
 		}
 		for _, n := range r.Asked {
-			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving, n.Refusal, cli.Time(n.AwayUntil)})
+			p.Nodes = append(p.Nodes, nodeJSON{n.Key.String(), string(n.Reach), n.Through, n.Version, n.Offered, n.Used, n.Leaving, n.Refusal, cli.TimeIfSet(n.AwayUntil)})
 		}
 		m.Participants = append(m.Participants, p)
 	}
