@@ -30,6 +30,9 @@ var ErrNotFollowing = errors.New("the vault does not follow its operators")
 func (chg *Changer) changeFollowing(next *ledger.Charter, c Change) error {
 	switch c.Following.Consent {
 	case Given:
+		if err := c.Following.check(next.Network, ZonesOf(next.Members)); err != nil {
+			return err
+		}
 		next.V, next.Follow = ledger.CharterV3, c.Following.follow()
 	case Refused:
 		next.Follow = ledger.Follow{}

@@ -46,7 +46,7 @@ var (
 
 // loneM says where "6m" is not minutes.
 func loneM(path, flag string) typed.M {
-	terms := []string{"retention", "cooling-off", "trash", "expiry-after", "strict-holds", "notice"}
+	terms := []string{"retention", "cooling-off", "trash", "expiry-after", "strict-holds", "notice", "absent-after"}
 	switch {
 	case strings.HasPrefix(flag, "keep-within"):
 		return typed.Months

@@ -77,8 +77,9 @@ func TestWhichFlagsMayBeEmpty(t *testing.T) {
 	for _, g := range allForeignFlags() {
 		g.define(new(pflag.FlagSet), foreign)
 	}
-	harmless = append(harmless, "set", "keep")    // tag and config change check them
-	harmless = append(harmless, "metrics-listen") // no second listener
+	harmless = append(harmless, "set", "keep")      // tag and config change check them
+	harmless = append(harmless, "metrics-listen")   // no second listener
+	harmless = append(harmless, "current-operator") // no history is chosen
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

@@ -21,7 +21,7 @@ func topics() []topic {
 	return []topic{
 		{
 			names: []string{"alarms", "alarm", "alerts", "mail", "notifications"},
-			about: "holdfast tells you of failed and missed backups, sudden losses and requests to delete. It does so by mail, through a webhook or by running a command.",
+			about: "An alarm tells you of a failed or missed backup, a sudden loss or a request to delete. It goes by mail, to a webhook or to a command.",
 			wishes: []wish{
 				{"get mail when a backup fails", "holdfast config change JOB --mail anna@example.org --smtp mail.example.org:587"},
 				{"send alarms to a chat", "holdfast config change JOB --webhook URL"},
@@ -74,7 +74,7 @@ func topics() []topic {
 		},
 		{
 			names: []string{"services", "service", "timers"},
-			about: "holdfast installs its timers and services in systemd, launchd, the Task Scheduler or cron. They go on after a reboot.",
+			about: "Timers and services are installed in systemd, launchd, the Task Scheduler or cron. They go on after a reboot.",
 			wishes: []wish{
 				{"see this machine's timers, and when they have run", "holdfast schedule list"},
 				{"run the backup jobs at their times", "holdfast schedule install"},

@@ -143,7 +143,7 @@ func joined(e ast.Expr) string {
 
 // proseWords is what follows the program's name in a text that names no command.
 var proseWords = regexp.MustCompile(`^(|VALUE.*|{{.*|20[0-9-]+|--help|help|v1|and|bucket1|can|cannot|chooses|does|from|has|in|is|job|jobs|keeps|keys|manual|off-site|on|or|process|recovery|request|share|tags|that|to|uses|which|vault (can|for)|vote|` +
-	`1\.[0-9]+|of|access|bench|command|derived|encrypts|first|gateway's|invitation|library|mail|maintainers|relay|runs|signature|speaks|storage)$`)
+	`1\.[0-9]+|of|access|bench|command|derived|encrypts|first|gateway's|invitation|library|mail|maintainers|relay|runs|server|signature|speaks|storage)$`)
 
 func whyNotRunnable(c cli.NamedCommand) error {
 	switch {

@@ -15,6 +15,7 @@ import (
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
+	"holdfast/vault/charters"
 	"holdfast/vault/deletion/longpast"
 )
 
@@ -85,6 +86,11 @@ func (s *session) checkTimes() error {
 	for i, t := range waitingTimes {
 		if err := s.checkTime(t, s.plan.Times[i]); err != nil {
 			return exit.Usagef("--%s: %w", t.flag, err)
+		}
+	}
+	if f := s.plan.Following; f.Consent == charters.Given && s.plan.Offer.Network != "" {
+		if err := ledger.CheckAbsence(s.plan.Offer.Network, f.After); err != nil {
+			return exit.Usagef("--absent-after: %w", err)
 		}
 	}
 	return nil

@@ -1,12 +1,10 @@
 package vaultcmd
 
 import (
-	"time"
-
 	"github.com/spf13/pflag"
 
+	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
-	"holdfast/ledger"
 	"holdfast/vault/charters"
 )
 
@@ -29,19 +27,15 @@ func (a *absentAfter) String() string {
 	return prose.Mark(a.Consent != charters.Unsaid, a.After.String())
 }
 
-// Set reads what was typed. The least time is checked once the network is known.
+// Set reads what was typed. The range is checked once the network is known.
 func (a *absentAfter) Set(text string) error {
-	d, err := TimeRange{Least: ledger.LeastAbsence, Most: ledger.MostAbsence}.Parse(text, true)
+	d, err := cli.ParseSpan(text)
 	if err != nil {
 		return err
 	}
-	switch {
-	case d == 0:
-		*a = absentAfter{Consent: charters.Refused}
-	case d < time.Second:
-		return ledger.ErrAbsence
-	default:
-		*a = absentAfter{Consent: charters.Given, After: d}
+	*a = absentAfter{Consent: charters.Given, After: d}
+	if d == 0 {
+		a.Consent = charters.Refused
 	}
 	return nil
 }

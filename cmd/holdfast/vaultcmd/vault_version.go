@@ -35,7 +35,7 @@ func versionHint(err error) error {
 	case errors.Is(err, charters.ErrOldGuardian):
 		return exit.WithHint(err, exit.Forbidden, "each of them updates holdfast and runs holdfast guardian confirm; then run the same command again")
 	case errors.Is(err, charters.ErrOldDevice):
-		return exit.WithHint(err, exit.Forbidden, "update holdfast there and make a backup, then run the same command again; "+
+		return exit.WithHint(err, exit.Forbidden, "update holdfast on each of them and make a backup there, then run the same command again; "+
 			"holdfast vault device revoke NAME --phrase-file KIT removes a device that is gone")
 	case errors.Is(err, charters.ErrOldProgram):
 		return cli.OrReplace(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; {command}, or --remove-operator, takes an operator out of the vault")
