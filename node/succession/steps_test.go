@@ -193,7 +193,7 @@ func TestCandidateWithoutRoomOrAdmissionGetsNoVote(t *testing.T) {
 		n.full.Store(true)
 		s.await("its admission", 2*rotation, func() bool { return s.isCandidate(n) })
 		s.stays("it has no room", 2*rotation)
-		if _, err := s.shops[0].manager.Wants(t.Context(), s.chainOf(s.vault), member.Wanted{Step: ledger.Step{Kind: ledger.StepSeat, In: n.Operator.Public()}}); !errors.Is(err, followrpc.ErrUnwilling) {
+		if _, err := s.shops[0].manager.Wants(s.t.Context(), s.chainOf(s.vault), member.Wanted{Step: ledger.Step{Kind: ledger.StepSeat, In: n.Operator.Public()}}); !errors.Is(err, followrpc.ErrUnwilling) {
 			t.Errorf("an endorser does not ask the candidate: %v", err)
 		}
 		for _, by := range s.shops[:2] {
@@ -245,11 +245,11 @@ func TestCertifiedSuccessorIsCompleted(t *testing.T) {
 		s.freeze(s.voters(), successor)
 		var freezes []ident.Signed
 		for _, m := range d.charter.Members[:d.charter.Quorum()] {
-			freezes = append(freezes, must(d.At(m.Node).FreezeFor(t.Context(), s.vault, successor)))
+			freezes = append(freezes, must(d.At(m.Node).FreezeFor(s.t.Context(), s.vault, successor)))
 		}
-		e, link, err := d.entryFor(t.Context(), successor, freezes)
+		e, link, err := d.entryFor(s.t.Context(), successor, freezes)
 		check(err)
-		must(d.driver().Offer(d.writer(), e, link).RunAt(t.Context(), d.turn.Attempt)) // and announces nothing
+		must(d.driver().Offer(d.writer(), e, link).RunAt(s.t.Context(), d.turn.Attempt)) // and announces nothing
 		s.await("the successor", rotation, func() bool { return s.charter().Number > 1 })
 		if links := s.chainOf(s.vault).Successions(); links[0].Entry.CID() != e.CID() {
 			t.Error("another entry has taken the place of a final one")
@@ -260,11 +260,11 @@ func TestCertifiedSuccessorIsCompleted(t *testing.T) {
 func TestOutsiderMakesNoNodePull(t *testing.T) {
 	onStreet(t, 4, func(s *street) {
 		outsider := s.join()
-		err := outsider.manager.Nodes.Prepare(t.Context(), s.shops[0].Node.Public(), followrpc.Progress{Vault: s.vault, Charter: 9, Entries: 9})
+		err := outsider.manager.Nodes.Prepare(s.t.Context(), s.shops[0].Node.Public(), followrpc.Progress{Vault: s.vault, Charter: 9, Entries: 9})
 		if !errors.Is(err, followrpc.ErrUnwilling) {
 			t.Errorf("an outsider asks a member: %v", err)
 		}
-		err = s.shops[0].manager.Nodes.Prepare(t.Context(), outsider.Node.Public(), followrpc.Progress{Vault: s.vault, Charter: 1})
+		err = s.shops[0].manager.Nodes.Prepare(s.t.Context(), outsider.Node.Public(), followrpc.Progress{Vault: s.vault, Charter: 1})
 		if !errors.Is(err, followrpc.ErrNoLedger) {
 			t.Errorf("a member asks an outsider: %v", err)
 		}
