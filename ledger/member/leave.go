@@ -37,28 +37,39 @@ func (s *Store) Leaves(vault ident.CID) (map[ident.PublicKey]ident.Signed, error
 	if err != nil {
 		return nil, err
 	}
-	return v.leaves()
+	standing, err := v.leaves()
+	requests := map[ident.PublicKey]ident.Signed{}
+	for operator, l := range standing {
+		requests[operator] = l.Request
+	}
+	return requests, err
+}
+
+// storedLeave is a request to leave, with this member's first sight of it.
+type storedLeave struct {
+	Request ident.Signed `cbor:"request"`
+	Seen    int64        `cbor:"seen"` // ms
 }
 
 func leaveKey(operator ident.PublicKey) []byte {
 	return slices.Concat([]byte(aboutLeave), operator.Bytes())
 }
 
-func (v *vault) leaves() (map[ident.PublicKey]ident.Signed, error) {
+func (v *vault) leaves() (map[ident.PublicKey]storedLeave, error) {
 	chain := v.chain()
-	standing := map[ident.PublicKey]ident.Signed{}
+	standing := map[ident.PublicKey]storedLeave{}
 	err := v.read(func(x index) error {
 		for _, m := range chain.Current().Members {
 			p := x.get(aboutBucket, leaveKey(m.Operator))
 			if p == nil {
 				continue
 			}
-			var request ident.Signed
-			if err := wire.Decode(p, &request); err != nil {
+			var l storedLeave
+			if err := wire.Decode(p, &l); err != nil {
 				return err
 			}
-			if _, err := chain.VerifyLeave(request); err == nil { // otherwise it has left since, and returned
-				standing[m.Operator] = request
+			if _, err := chain.VerifyLeave(l.Request); err == nil { // otherwise it has left since, and returned
+				standing[m.Operator] = l
 			}
 		}
 		return nil
@@ -82,7 +93,7 @@ func (v *vault) keepLeave(request ident.Signed) error {
 	if _, known := standing[operator]; err != nil || known {
 		return err
 	}
-	p, err := wire.Encode(request)
+	p, err := wire.Encode(storedLeave{Request: request, Seen: ledger.Millis(v.store.cfg.Now())})
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,14 @@ func (v *vault) checkPostponed(step ledger.Step, w Wish) error {
 	if err != nil {
 		return err
 	}
+	leaves, err := v.leaves()
+	if err != nil {
+		return err
+	}
+	// SPEC: A step that takes the vote of a member who leaves falls due no earlier than the first sight of its request.
+	if l, asked := leaves[step.Out]; asked && w.Due.Before(ledger.Time(l.Seen)) {
+		w.Due = ledger.Time(l.Seen)
+	}
 	return v.read(func(x index) error {
 		if err := v.checkTrash(x, next, func(ident.CID) bool { return true }); err != nil {
 			return err

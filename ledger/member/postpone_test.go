@@ -93,6 +93,23 @@ func TestStepWaitsForOpenRequests(t *testing.T) {
 	mustNot(t, check(0, member.Wish{Due: due}))
 }
 
+// A member must not void the owner's request by leaving under an old charter.
+func TestLeavingWaitsForOpenRequests(t *testing.T) {
+	t.Parallel()
+	g := withCandidates(t)
+	s := g.append(g.lane, g.snapshot(g.lane, "unwanted", 1))
+	created := g.now()
+	g.wait(60 * day)
+	g.ask(ledger.RequestRelease, s)
+	mustNot(t, g.stores[3].Leave(g.id()))
+	m := g.motion(g.replacement(3, 4))
+	m.Leave = must(g.stores[3].Leaves(g.id()))[g.operatorOf(3)]
+	_, err := g.endorse(0, m, &operator{wish: member.Wish{Due: created}})
+	wantErr(t, err, ledger.ErrPostponed)
+	g.wait(14 * day)
+	mustNot(t, g.stores[0].CheckPostponed(g.id(), m.Draft.Step, member.Wish{Due: created}))
+}
+
 // Five members need four signatures. Founder 3 lies, and gives none.
 func TestLiarBlocksNoUndoWhileVotesGrow(t *testing.T) {
 	t.Parallel()

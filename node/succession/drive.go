@@ -32,9 +32,6 @@ type drive struct {
 // errSucceeded ends a drive that finds a later charter in force.
 var errSucceeded = errors.New("another rule set has come into force")
 
-// errNotFrozen says that fewer than a quorum have frozen for a mandate.
-var errNotFrozen = errors.New("too few members freeze")
-
 func (d *drive) turnLength() time.Duration { return d.turn.End.Sub(d.turn.Start) }
 
 func (d *drive) driver() driver.Driver {
@@ -86,21 +83,33 @@ func (d *drive) run(ctx context.Context, t todo) error {
 	return refused
 }
 
-// finish enacts a stored mandate. One that is too old for the others to freeze is replaced by a renewal of keys.
+// finish enacts a stored mandate, or a renewal of keys if it is too old for a member. A quorum of freezes is not
+// enough for an old one: a liar among them could withhold its vote in every turn, and the others give none.
+//
+// SPEC: If the mandate is over a day old and a member refuses it, it moves a renewal.
 func (d *drive) finish(ctx context.Context, successor ident.Signed) error {
 	next, err := ledger.VerifyNextCharter(successor, d.charter)
 	if err != nil {
 		return err
 	}
-	err = d.enact(ctx, successor)
-	if !errors.Is(err, errNotFrozen) || next.FreshMandate(d.Now()) {
-		return err
+	if next.FreshMandate(d.Now()) || d.allFreezeFor(ctx, successor) {
+		return d.enact(ctx, successor)
 	}
 	renewal, err := d.endorsed(ctx, ledger.Step{Kind: ledger.StepRenew}, ledger.Motion{Stale: successor})
-	if err != nil {
-		return fmt.Errorf("renew the keys: %w", err)
+	if err != nil { // a renewal needs more than a quorum of votes: no stranger endorses it
+		d.Log.Debug("a renewal has got no mandate", "vault", d.chain.ID().String(), "reason", err)
+		return d.enact(ctx, successor)
 	}
 	return d.enact(ctx, renewal)
+}
+
+// allFreezeFor reports whether every member that signs in this turn freezes for a successor.
+func (d *drive) allFreezeFor(ctx context.Context, successor ident.Signed) bool {
+	wait := poll.Wait{Enough: len(d.signing), Limit: min(poll.AskLimit, d.turnLength()/4)}
+	answers := poll.Gather(ctx, d.signing, wait, func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
+		return d.At(m.Node).FreezeFor(ctx, d.chain.ID(), successor)
+	})
+	return poll.Succeeded(answers) == len(d.signing)
 }
 
 // callRoll finds the members that sign now, and catches up with them. Without a quorum nothing is begun.
@@ -217,7 +226,7 @@ func (d *drive) enact(ctx context.Context, successor ident.Signed) error {
 		Limit:  max(d.turnLength()/2, poll.AskLimit),
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w", errNotFrozen, err)
+		return fmt.Errorf("collect freezes: %w", err)
 	}
 	e, link, err := d.entryFor(ctx, successor, freezes)
 	if err != nil {

@@ -135,6 +135,12 @@ func (y *years) pass() {
 
 func (y *years) play() {
 	thief := y.random.IntN(3) == 0
+	if y.random.IntN(2) == 0 { // a founder is gone before the first newcomer arrives
+		y.back[1] = 365
+		for range absentAfter {
+			y.pass()
+		}
+	}
 	for range 2 * 365 {
 		y.happen(thief)
 		y.cheatsTurn()
