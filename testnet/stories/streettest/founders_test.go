@@ -15,7 +15,6 @@ import (
 	"holdfast/internal/dev/alone"
 	"holdfast/internal/dev/virtualnet"
 	"holdfast/node"
-	"holdfast/node/admission"
 	"holdfast/snapshot"
 )
 
@@ -44,12 +43,9 @@ func openShop(s *Street, inviter *Shop) *Shop {
 func admitAll(s *Street, by, newcomers []*Shop) {
 	for _, n := range newcomers {
 		for _, shop := range by {
-			if shop == n {
-				continue
+			if shop != n {
+				shop.Run("network", "admit", n.Name, "--yes")
 			}
-			found, err := node.FindServer(shop.Context(), shop.NodeDir(), n.Name)
-			s.Must(err)
-			s.Must(admission.Admit(shop.NodeDir(), found.Server, time.Now()))
 		}
 	}
 }
@@ -70,7 +66,7 @@ func foundersGo(s *Street) {
 	owner, photo := s.Add(founders[0].Line), clitest.Noise(100<<10)
 	owner.Run("network", "join", strings.TrimSpace(founders[0].Run("network", "invite", "owner", "--merchant", "--quota", "1GB").Out))
 	kit, files := owner.Path("kit.txt"), owner.Path("files")
-	owner.Run("vault", "create", "shop", "--kit", kit, "--yes", "--absent-after", "5m", "--retention", "0s", "--cooling-off", "0s", "--trash", "1m")
+	owner.Run("vault", "create", "shop", "--kit", kit, "--yes", "--absent-after", "5min", "--retention", "0s", "--cooling-off", "0s", "--trash", "60s")
 	s.Must(os.Mkdir(files, 0o700))
 	s.Must(os.WriteFile(owner.Path("files", "photo"), photo, 0o600))
 	owner.Run("backup", files)
