@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"holdfast/internal/dev/powercut"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
@@ -65,6 +66,15 @@ func TestAnAdmissionNamesOneServer(t *testing.T) {
 	if err := Withdraw(dir, cafe.Operator); !errors.Is(err, ErrNotAdmitted) || admits(rebuilt) {
 		t.Errorf("withdrawn twice: %v", err)
 	}
+}
+
+func TestAnAdmissionSurvivesAPowerCut(t *testing.T) {
+	disk := powercut.New(t)
+	must(t, os.CopyFS(disk.Dir, os.DirFS(nodeFolder(t))))
+	must(t, os.WriteFile(filepath.Join(disk.Dir, fileName+".lock"), nil, 0o600)) // it may be lost
+	disk.FlushAll()
+	must(t, Admit(disk.Dir, server("cafe"), ledgertest.Start()))
+	disk.WantFlushed(t, "an admission")
 }
 
 func TestConcurrentAdmissionsAllCount(t *testing.T) {

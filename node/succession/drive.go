@@ -40,7 +40,8 @@ func (d *drive) driver() driver.Driver {
 
 func (d *drive) writer() ledger.Writer { return ledger.DriverOf(d.charter, d.key) }
 
-// claim takes the turn from the store, which hands it out once. A motion that fails does not use it up.
+// claim takes the turn from the store, which hands it out once. That is left until it is needed, so that a
+// motion which fails early in a turn can be made again.
 func (d *drive) claim(ctx context.Context) error {
 	if !d.key.IsZero() {
 		return nil
@@ -58,6 +59,12 @@ func (d *drive) claim(ctx context.Context) error {
 //
 // SPEC: A driver that has stored a mandate finishes it, without judging it again.
 func (d *drive) run(ctx context.Context, t todo) error {
+	// The turn may be over before a mandate is complete, and the next driver may be absent.
+	if d.turn.End.Sub(d.Now()) < poll.WriteLimit {
+		if err := d.claim(ctx); err != nil {
+			return err
+		}
+	}
 	if err := d.callRoll(ctx); err != nil {
 		return err
 	}
