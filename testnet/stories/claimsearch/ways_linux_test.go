@@ -68,7 +68,7 @@ func ways() map[remedy.Kind]way {
 	// These are for the operator of a node, or for the friend who keeps a copy.
 	add(nil, "certify", "hand_over", "mount_volume", "drain_volume", "copy_volume", "pause_node", "keep_ring_owner", "keep_check_now")
 	// These are for a vault in a network.
-	add(nil, "join_network", "evict_old_vault")
+	add(nil, "join_network", "evict_old_vault", "await_operators")
 	// No story has guardians, quotas, other users or machines, a gateway that stays, or such a friend.
 	add(nil, "undo", "ask_reader", "raise_quota", "allow_vault", "allow_user", "allow_service", "go_to_store", "add_elsewhere", "await_commit",
 		"invite_operator", "invite_spare", "appoint_guardians", "await_approval", "await_cooling_off", "free_friend_disk", "carry_disk", "send_new_line")

@@ -75,6 +75,8 @@ func (n *network) reactions() map[remedy.Kind]reaction {
 	// The same vault must outlive its machines with all of its data, and with the guardians that it has.
 	add(nil, "move", "spread_again", "start_over", "fill_from_copy", "list_lost", "give_up", "give_up_volume", "delete", "delete_objects", "undo",
 		"appoint_guardians", "join_network", "evict_old_vault")
+	// The vault of these stories does not follow its operators.
+	add(nil, "await_operators")
 	// These name no one who could act.
 	add(nil, "none", "retry", "more_space", "ask_for_space", "await_quorum", "nodes_return", "fix_cause")
 	// No story has an empty vault, quotas, certificates that end, sites, old images or faulty volumes.

@@ -221,6 +221,7 @@ func (w *world) begin() {
 	if w.guarded {
 		flags = append(flags[:2], w.appoint()...)
 	}
+	flags = append(flags, "--absent-after", "0") // the stories are about what the owner has to do when machines go
 	if *noLongPast {
 		flags = append(flags, "--long-past=false")
 	}
