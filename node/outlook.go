@@ -71,7 +71,7 @@ func (n *Node) outlook(ctx context.Context) Outlook {
 }
 
 // askOthersForBackups returns what the other nodes say of each participant, by its fingerprint.
-func (n *Node) askOthersForBackups(ctx context.Context) map[string][]networkrpc.Backups {
+func (n *Node) askOthersForBackups(ctx context.Context) map[string][]backupwatch.Judgement {
 	ctx, cancel := context.WithTimeout(ctx, othersWait)
 	defer cancel()
 	others := slices.DeleteFunc(n.keeper.List().Nodes(), func(node ident.PublicKey) bool { return node == n.keys.Cert.Node })
@@ -79,12 +79,12 @@ func (n *Node) askOthersForBackups(ctx context.Context) map[string][]networkrpc.
 		said, _ := networkrpc.Over(n.host).Backups(ctx, node) // the others do without it
 		return said
 	})
-	all := map[string][]networkrpc.Backups{}
+	all := map[string][]backupwatch.Judgement{}
 	for _, said := range answers {
 		once := map[ident.PublicKey]bool{}
 		for _, b := range said {
 			if !once[b.Participant] {
-				all[b.Participant.Short()] = append(all[b.Participant.Short()], b)
+				all[b.Participant.Short()] = append(all[b.Participant.Short()], backupwatch.Judgement(b))
 			}
 			once[b.Participant] = true
 		}
@@ -93,8 +93,12 @@ func (n *Node) askOthersForBackups(ctx context.Context) map[string][]networkrpc.
 }
 
 // judgedBackups returns this node's own judgement, for another operator's node.
-func (n *Node) judgedBackups(ctx context.Context) []networkrpc.Backups {
-	return n.Status(ctx).Backups.Lend(n.keeper.List())
+func (n *Node) judgedBackups(ctx context.Context) (all []networkrpc.Backups) {
+	judged := n.Status(ctx).Backups.Lend(n.keeper.List())
+	for _, j := range judged[:min(len(judged), networkrpc.MaxBackups)] {
+		all = append(all, networkrpc.Backups(j))
+	}
+	return all
 }
 
 // openOutlook reads the ledgers now: without participants, the node does not watch backups.

@@ -9,7 +9,6 @@ import (
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/p2p/network"
-	"holdfast/p2p/networkrpc"
 	"holdfast/placement/margin"
 )
 
@@ -18,6 +17,20 @@ import (
 
 const longestNames = 1 << 10 // bytes; a member names only the first few
 
+// Judgement is what a member tells another operator's node about one participant. It has the fields of the protocol's message.
+type Judgement struct {
+	Participant ident.PublicKey
+	State       string
+	Last        int64 // ms, of the newest backup
+	Every       int64 // ms, the usual interval
+
+	Vault     ident.CID // with the newest backup
+	Level     string    // of that vault's margin; empty if it is not known
+	StopAfter uint16    // losses
+	GoneAfter uint16
+	Missing   string
+}
+
 // isJudgement reports whether a member has found that state in its own ledger.
 func (s State) isJudgement() bool { return s == OnTime || s == Missed || s == Silent }
 
@@ -25,13 +38,13 @@ func (s State) isJudgement() bool { return s == OnTime || s == Missed || s == Si
 func (r *Report) HasElsewhere() bool { return r != nil && len(r.in(Elsewhere)) > 0 }
 
 // Lend returns what this node has judged itself. A nil report has nothing.
-func (r *Report) Lend(l *network.List) (all []networkrpc.Backups) {
+func (r *Report) Lend(l *network.List) (all []Judgement) {
 	if r == nil {
 		return nil
 	}
 	for _, listed := range l.Participants() {
 		i := slices.IndexFunc(r.Participants, func(p Participant) bool { return p.Fingerprint == listed.Fingerprint() })
-		if i < 0 || !r.Participants[i].State.isJudgement() || len(all) == networkrpc.MaxBackups {
+		if i < 0 || !r.Participants[i].State.isJudgement() {
 			continue
 		}
 		b := r.Participants[i].lent()
@@ -41,8 +54,8 @@ func (r *Report) Lend(l *network.List) (all []networkrpc.Backups) {
 	return all
 }
 
-func (p Participant) lent() networkrpc.Backups {
-	b := networkrpc.Backups{State: string(p.State), Last: ledger.Millis(p.LastBackup), Every: int64(p.Every * 1000)}
+func (p Participant) lent() Judgement {
+	b := Judgement{State: string(p.State), Last: ledger.Millis(p.LastBackup), Every: int64(p.Every * 1000)}
 	if len(p.Vaults) == 0 {
 		return b
 	}
@@ -58,18 +71,18 @@ func (p Participant) lent() networkrpc.Backups {
 // Borrow fills in the participants that are Elsewhere from what other nodes have lent, by fingerprint.
 //
 // SPEC: It shows the answer with the median time, and of two the earlier.
-func (r *Report) Borrow(said map[string][]networkrpc.Backups) {
+func (r *Report) Borrow(said map[string][]Judgement) {
 	for i, p := range r.Participants {
-		answers := slices.DeleteFunc(slices.Clone(said[p.Fingerprint]), func(b networkrpc.Backups) bool { return !State(b.State).isJudgement() })
+		answers := slices.DeleteFunc(slices.Clone(said[p.Fingerprint]), func(b Judgement) bool { return !State(b.State).isJudgement() })
 		if p.State != Elsewhere || len(answers) == 0 {
 			continue
 		}
-		slices.SortFunc(answers, func(a, b networkrpc.Backups) int { return cmp.Compare(a.Last, b.Last) })
+		slices.SortFunc(answers, func(a, b Judgement) int { return cmp.Compare(a.Last, b.Last) })
 		r.Participants[i] = p.judgedBy(answers[(len(answers)-1)/2], r.Time)
 	}
 }
 
-func (p Participant) judgedBy(b networkrpc.Backups, now time.Time) Participant {
+func (p Participant) judgedBy(b Judgement, now time.Time) Participant {
 	p.State, p.ByOthers = State(b.State), true
 	p.LastBackup = ledger.Time(min(max(b.Last, 0), ledger.Millis(now))).UTC()
 	p.Every = float64(max(b.Every, 0)) / 1000

@@ -6,20 +6,19 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/p2p/networkrpc"
 )
 
 func TestANewcomerShowsWhatMostMembersSay(t *testing.T) {
 	vault := ident.SumDagCBOR(nil)
-	says := func(state State, ago time.Duration) networkrpc.Backups {
-		return networkrpc.Backups{State: string(state), Last: ledger.Millis(monday.Add(-ago)), Vault: vault, Level: "whole", StopAfter: 2, GoneAfter: 4}
+	says := func(state State, ago time.Duration) Judgement {
+		return Judgement{State: string(state), Last: ledger.Millis(monday.Add(-ago)), Vault: vault, Level: "whole", StopAfter: 2, GoneAfter: 4}
 	}
 	r := &Report{Time: monday, Participants: []Participant{
 		{Label: "cafe", Fingerprint: "c", State: Elsewhere, Vaults: []Vault{{ID: vault.String(), Bytes: 7}}},
 		{Label: "books", Fingerprint: "b", State: Missed},
 		{Label: "deli", Fingerprint: "d", State: Elsewhere},
 	}}
-	r.Borrow(map[string][]networkrpc.Backups{
+	r.Borrow(map[string][]Judgement{
 		"c": {says(OnTime, 0), says(Silent, 5*day), says(Silent, 5*day)},
 		"b": {says(OnTime, 0)},
 		"d": {says("\x1b[2J", 0)},

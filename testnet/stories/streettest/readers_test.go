@@ -73,7 +73,7 @@ func readAfterTheFounders(s *Street, python func(args ...string) (out, said stri
 	owner := s.Add(founders[0].Line)
 	owner.Run("network", "join", strings.TrimSpace(founders[0].Run("network", "invite", "owner", "--merchant", "--quota", "1GB").Out))
 	kit, files, usb := owner.Path("kit.txt"), owner.Path("files"), owner.Path("usb")
-	owner.Run("vault", "create", "shop", "--kit", kit, "--yes", "--absent-after", "5m")
+	owner.Run("vault", "create", "shop", "--kit", kit, "--yes", "--absent-after", "5min")
 	s.Must(os.Mkdir(files, 0o700))
 	want := map[string][]byte{}
 	backUp := func(name string, size int) Result {
