@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/node/backupwatch"
 	"holdfast/node/drain"
+	"holdfast/node/netstatus"
 	"holdfast/node/traffic"
 	"holdfast/placement/margin"
 )
@@ -39,7 +40,18 @@ func newPage(status func(ctx context.Context) Status, others func(ctx context.Co
 // ServeHTTP is of http.Handler.
 func (p *page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s := p.status(r.Context())
-	p.page.Serve(w, shown{Status: s, Up: p.now().Sub(s.Started), Clock: offset(s.Skew), Verdict: judge(s), Participants: p.others(r.Context())})
+	others := p.others(r.Context())
+	verdict := withNetwork(judge(s), netstatus.Verdict(others.Rows, s.Backups.Findings())[0])
+	p.page.Serve(w, shown{Status: s, Up: p.now().Sub(s.Started), Clock: offset(s.Skew), Verdict: verdict, Participants: others})
+}
+
+// withNetwork puts the network's worst finding first, unless the node itself does not work.
+func withNetwork(own sentence, worst backupwatch.Finding) sentence {
+	works := own.Class == classGood || own.Class == classWatch
+	if !worst.NeedsPerson || !works {
+		return own
+	}
+	return sentence{classWatch, "The network needs attention: " + worst.Text + ". " + asSentence(worst.Next)}
 }
 
 // shown is what the page is made of.

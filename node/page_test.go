@@ -3,6 +3,8 @@ package node
 import (
 	"strings"
 	"testing"
+
+	"holdfast/node/backupwatch"
 )
 
 // The sentence on top says the worst first.
@@ -29,5 +31,16 @@ func TestSentence(t *testing.T) {
 		if got := offset(seconds); got != want {
 			t.Errorf("%v: %s", seconds, got)
 		}
+	}
+}
+
+func TestPageBeginsWithTheNetworksTrouble(t *testing.T) {
+	down := backupwatch.Finding{Text: "2 of 5 operators cannot be reached", NeedsPerson: true, Next: "ask them"}
+	calm, broken := sentence{classGood, "Nothing to do."}, sentence{classBad, "The disk is gone."}
+	if got := withNetwork(calm, down); got.Class != classWatch || !strings.Contains(got.Text, down.Text) {
+		t.Errorf("a healthy node: %v", got)
+	}
+	if withNetwork(broken, down) != broken || withNetwork(calm, backupwatch.Finding{Text: "all is well"}) != calm {
+		t.Error("the node's own verdict is lost")
 	}
 }

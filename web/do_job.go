@@ -190,7 +190,7 @@ func testForm(_ *order, j jobs.Job) form {
 func routeForm(o *order, j jobs.Job) form {
 	f, n := testForm(o, j), j.Notify()
 	f.Fields = []input{
-		ask(inputText, "mail", "route_mail").preset(strings.Join(n.Mail, ", ")).optional(), ask(inputText, "smtp", "route_smtp").preset(n.SMTP),
+		ask(inputText, "mail", "route_mail").preset(strings.Join(n.Mail, ", ")).optional(), ask(inputText, "smtp", "route_smtp").preset(n.SMTP).optional(),
 		ask(inputText, "smtp-user", "route_user").preset(n.SMTPUser).optional(), ask(inputSecret, "password", "route_password").optional(),
 		ask(inputSecret, "webhook", "route_webhook").optional(),
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"os"
@@ -9,6 +10,8 @@ import (
 
 	"holdfast/internal/webpage"
 	"holdfast/node"
+	"holdfast/node/backupwatch"
+	"holdfast/node/netstatus"
 )
 
 const (
@@ -79,6 +82,7 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 	s.network.renewFor(r)
 	view := s.nodeView(patience)
 	view.Network, view.Actions = s.participants(), []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
+	view.addNetwork()
 	view.Also = append(view.Also, s.admissionRows(view.Network)...)
 	if view.Network.Admissions.Following {
 		view.Actions = append(view.Actions, s.button("unadmit"))
@@ -97,6 +101,31 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: 2 * liveQuick, Age: view.age})
+}
+
+// addNetwork puts the verdict of network status first, unless the node itself does not work.
+func (v *nodeView) addNetwork() {
+	if v.Status == nil {
+		return
+	}
+	var found []concern
+	for _, f := range netstatus.Verdict(v.Network.View.Rows, cmp.Or(v.Network.backups, v.Status.Backups).Findings()) {
+		if f.NeedsPerson {
+			key := networkTexts()[f.Kind]
+			found = append(found, concern{Tone: watch, Text: say(key, "names", f.Names), Next: say(key + "_next")})
+		}
+	}
+	if len(found) > 0 && v.Tone != bad {
+		v.concern, v.Mark, found = found[0], mark{watch, say("mark_attention")}, found[1:]
+	}
+	v.Also = append(found, v.Also...)
+}
+
+func networkTexts() map[backupwatch.FindingKind]string {
+	return map[backupwatch.FindingKind]string{
+		backupwatch.Unreachable: "network_unreachable", backupwatch.Stopped: "network_stopped", backupwatch.Late: "network_late",
+		backupwatch.Weak: "network_weak", backupwatch.Unjudged: "network_unjudged",
+	}
 }
 
 func (s *Server) checkNode(w http.ResponseWriter, r *http.Request) {

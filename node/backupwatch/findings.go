@@ -11,10 +11,25 @@ import (
 
 // Finding is one part of the verdict.
 type Finding struct {
+	Kind        FindingKind
+	Names       []string // of the participants that it is about
 	Text        string
 	NeedsPerson bool
 	Next        string // a step, if it needs a person
 }
+
+// FindingKind tells findings apart, so that a page can word them in its own language.
+type FindingKind int
+
+// The kinds. All but the first need a person.
+const (
+	AllWell FindingKind = iota
+	Unreachable
+	Stopped
+	Late
+	Weak
+	Unjudged
+)
 
 // Findings returns the verdict on all participants, the worst first. A nil report has none.
 func (r *Report) Findings() (all []Finding) {
@@ -22,18 +37,18 @@ func (r *Report) Findings() (all []Finding) {
 		return nil
 	}
 	if silent := r.in(Silent); len(silent) > 0 {
-		all = append(all, Finding{subject(silent) + " stopped backing up", true, silent[0].Next()})
+		all = append(all, Finding{Stopped, labelsOf(silent), subject(silent) + " stopped backing up", true, silent[0].Next()})
 	}
 	if late := r.in(Missed); len(late) > 0 {
-		all = append(all, Finding{subject(late) + " missed a backup", true, late[0].Next()})
+		all = append(all, Finding{Late, labelsOf(late), subject(late) + " missed a backup", true, late[0].Next()})
 	}
 	if weak := slices.DeleteFunc(r.Rows(), func(row Row) bool { return !row.LacksMargin() }); len(weak) > 0 {
 		text := "the margin of " + prose.Plural(len(weak), "vault") + " is reduced"
-		all = append(all, Finding{text, true, "ask the owner of each vault with a reduced margin to run: holdfast status"})
+		all = append(all, Finding{Weak, nil, text, true, "ask the owner of each vault with a reduced margin to run: holdfast status"})
 	}
 	if unknown := r.in(Unknown); len(unknown) > 0 {
 		const next = "this node may still be catching up, so look again in ten minutes; if that does not help, run: holdfast node doctor"
-		all = append(all, Finding{"this node cannot judge the backups of " + labels(unknown), true, next})
+		all = append(all, Finding{Unjudged, labelsOf(unknown), "this node cannot judge the backups of " + labels(unknown), true, next})
 	}
 	if onTime := len(r.in(OnTime)); len(all) == 0 && onTime > 0 {
 		all = append(all, Finding{Text: onTimeText(onTime, len(r.Participants)-len(r.in(Removed)))})
@@ -62,12 +77,13 @@ func (r Row) LacksMargin() bool {
 	return r.Margin != nil && r.Margin.Level.NeedsPerson()
 }
 
-func labels(some []Participant) string {
-	var all []string
+func labels(some []Participant) string { return prose.Some(labelsOf(some)) }
+
+func labelsOf(some []Participant) (all []string) {
 	for _, p := range some {
 		all = append(all, p.Label)
 	}
-	return prose.Some(all)
+	return all
 }
 
 func subject(some []Participant) string {

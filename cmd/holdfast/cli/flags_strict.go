@@ -43,7 +43,7 @@ func refuseEmpty(c *cobra.Command) {
 		refuseEmpty(sub)
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if !slices.Contains(neverEmpty, f.Name) || c.Name() == "backup" {
+		if !slices.Contains(neverEmpty, f.Name) || c.Name() == "backup" || Clears(f) {
 			return
 		}
 		f.Value = NotEmpty{Value: f.Value}
@@ -51,6 +51,21 @@ func refuseEmpty(c *cobra.Command) {
 			f.DefValue = "" // or help shows it
 		}
 	})
+}
+
+const clearsAnnotation = "clears"
+
+// LetClear says that an empty value of some flags removes a setting.
+func LetClear(fl *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		fl.Lookup(name).Annotations = map[string][]string{clearsAnnotation: nil}
+	}
+}
+
+// Clears reports whether an empty value of a flag removes a setting.
+func Clears(f *pflag.Flag) bool {
+	_, ok := f.Annotations[clearsAnnotation]
+	return ok
 }
 
 // NotEmpty is the value of a flag that is not empty when it is given.

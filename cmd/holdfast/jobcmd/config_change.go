@@ -68,6 +68,7 @@ func configChange(a *cli.App) *cobra.Command {
 	fl.String("smtp", "", "mail server as `HOST:PORT`")
 	fl.String("smtp-user", "", "user `name` for the mail server")
 	fl.String("smtp-password-file", "", "`file` with the password for the mail server")
+	cli.LetClear(fl, "mail", "webhook")
 	ch.timers.AddForService(c, unattended.Schedulers+", for a job without a timer")
 	return c
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,15 +13,10 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/health"
-	"holdfast/internal/prose"
 	"holdfast/node/backupwatch"
-	"holdfast/p2p/denial"
-	"holdfast/p2p/network"
-	"holdfast/p2p/network/census"
+	"holdfast/node/netstatus"
 	"holdfast/p2p/network/pass"
 )
-
-const hintOwnNode = "your own node cannot be reached; on its machine, run: holdfast node doctor"
 
 type statusCommand struct {
 	*cli.App
@@ -57,14 +51,8 @@ type networkLook struct {
 	verdict []backupwatch.Finding // never empty; what needs a person is first
 }
 
-// lookOf begins the verdict with the backups if they need a person, and otherwise with the operators.
 func lookOf(v site.View, backups *backupwatch.Report, found []backupwatch.Finding) networkLook {
-	c := censusOf(v.Rows)
-	reach := backupwatch.Finding{Text: c.verdict(), NeedsPerson: len(c.unreachable) > 0, Next: nextForOperators(v.Rows)}
-	verdict := append([]backupwatch.Finding{reach}, found...)
-	if len(found) > 0 && found[0].NeedsPerson {
-		verdict = append(found, reach)
-	}
+	verdict := netstatus.Verdict(v.Rows, found)
 	return networkLook{v, backups, append(verdict, admissionFindings(v.Admissions, v.Self)...)}
 }
 
@@ -100,7 +88,8 @@ func (s *statusCommand) run(ctx context.Context) error {
 	} else {
 		printVerdict(s.App, l.List.Name(), l.verdict)
 		printParticipants(s.App, l.Rows, l.List.Majority(), s.verbose)
-		printBackups(s.App, l.backups, censusOf(l.Rows).reachable() < censusOf(l.Rows).operators)
+		c := netstatus.HeadcountOf(l.Rows)
+		printBackups(s.App, l.backups, c.Reachable() < c.Operators)
 	}
 	sayUnclaimed(s.App, l.List, l.Self)
 	if len(l.Bootstrap) == 0 {
@@ -127,83 +116,4 @@ func (s *statusCommand) conclude(verdict []backupwatch.Finding) error {
 		}
 	}
 	return nil
-}
-
-// headcount counts the participants that are not removed.
-type headcount struct {
-	operators, merchants int
-	unreachable          []string
-	refused              denial.List // those of unreachable that answer and refuse
-	away                 []string    // for each operator that is silent as announced, that in words; they are not in unreachable
-}
-
-func (c headcount) reachable() int { return c.operators - len(c.unreachable) - len(c.away) }
-
-func censusOf(rows []census.Row) (c headcount) {
-	for _, r := range rows {
-		switch {
-		case r.State == network.Removed:
-		case !r.Operator:
-			c.merchants++
-		case !r.AwayUntil().IsZero():
-			c.operators++
-			c.away = append(c.away, r.Label+" is "+awayText(r.AwayUntil()))
-		case !r.Reachable():
-			c.unreachable = append(c.unreachable, r.Label)
-			if i := slices.IndexFunc(r.Asked, func(n census.Node) bool { return n.Refusal != "" }); i >= 0 {
-				c.refused = append(c.refused, denial.Operator{Name: r.Label, Reason: r.Asked[i].Refusal})
-			}
-			fallthrough
-		default:
-			c.operators++
-		}
-	}
-	return c
-}
-
-func (c headcount) verdict() string {
-	return c.reachText() + prose.Mark(len(c.away) > 0, "; as announced, "+prose.Some(c.away))
-}
-
-func (c headcount) reachText() string {
-	switch {
-	case len(c.refused) > 0:
-		down := c.refused.Others(c.unreachable)
-		return c.refused.String() + prose.Mark(len(down) > 0, "; "+prose.Some(down)+" cannot be reached")
-	case len(c.unreachable) > 0:
-		return fmt.Sprintf("%d of %s cannot be reached: %s", len(c.unreachable), prose.Plural(c.operators, "operator"), prose.Some(c.unreachable))
-	case len(c.away) > 0:
-		return fmt.Sprintf("%d of %s can be reached", c.reachable(), prose.Plural(c.operators, "operator"))
-	case c.operators == 1:
-		return "its only operator answers"
-	}
-	return fmt.Sprintf("all %d operators can be reached", c.operators)
-}
-
-// fewOperators is the least number of which a vault can lose one and still take backups.
-const fewOperators = 4
-
-// nextForOperators returns the next step about the operators; empty if there is none.
-func nextForOperators(rows []census.Row) string {
-	c, operator := censusOf(rows), false
-	for _, r := range rows {
-		switch {
-		case !r.Self:
-		case r.State == network.Removed:
-			return "this participant was removed; to store again, ask an operator for a new invitation"
-		case r.Operator && !r.Reachable() && r.AwayUntil().IsZero():
-			return hintOwnNode
-		default:
-			operator = r.Votes()
-		}
-	}
-	switch {
-	case len(c.refused) > 0:
-		return "ask each of these operators to run \"node doctor\" on its own machine"
-	case len(c.unreachable) > 0:
-		return "ask each operator that cannot be reached to run \"node doctor\" on its own machine"
-	case c.operators < fewOperators && operator:
-		return fmt.Sprintf("a vault should have %d operators or more; next: holdfast network invite NAME", fewOperators)
-	}
-	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/node"
 	"holdfast/node/backupwatch"
+	"holdfast/node/netstatus"
 )
 
 // This file holds the part of network status that comes from this machine's node.
@@ -21,7 +22,7 @@ func askBackups(ctx context.Context, dir string, wait time.Duration) (*backupwat
 	defer cancel()
 	status, err := node.Ask(ctx, dir)
 	if err != nil {
-		return nil, []backupwatch.Finding{{Text: "no backups are shown, since your node does not answer", NeedsPerson: true, Next: hintOwnNode}}
+		return nil, []backupwatch.Finding{{Text: "no backups are shown, since your node does not answer", NeedsPerson: true, Next: netstatus.HintOwnNode}}
 	}
 	if status.Backups == nil {
 		const next = "if you have upgraded holdfast, restart your node; otherwise see: holdfast node status"

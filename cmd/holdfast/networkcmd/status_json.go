@@ -4,6 +4,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/node/backupwatch"
+	"holdfast/node/netstatus"
 	"holdfast/p2p/network"
 )
 
@@ -70,9 +71,9 @@ func statusMessageOf(v networkLook) statusMessage {
 
 // messageOf leaves out what only a list can tell.
 func messageOf(v networkLook) statusMessage {
-	c := censusOf(v.Rows)
+	c := netstatus.HeadcountOf(v.Rows)
 	m := statusMessage{
-		Operators: c.operators, Reachable: c.reachable(), Merchants: c.merchants,
+		Operators: c.Operators, Reachable: c.Reachable(), Merchants: c.Merchants,
 		NeedsAttention: v.verdict[0].NeedsPerson, Backups: v.backups, Waiting: waitingListJSON(v.Admissions),
 	}
 	for _, f := range v.verdict {

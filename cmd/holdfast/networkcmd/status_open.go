@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/node"
-	"holdfast/node/backupwatch"
+	"holdfast/node/netstatus"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
 )
@@ -28,15 +28,12 @@ func (s *statusCommand) runOpen(ctx context.Context) error {
 		return err
 	}
 	rows := operatorsOf(v)
-	c := censusOf(rows)
-	verdict := []backupwatch.Finding{{Text: c.verdict(), NeedsPerson: len(c.unreachable) > 0}}
-	if verdict[0].NeedsPerson {
-		verdict[0].Next = nextForOperators(rows)
-	}
-	if found := v.Backups.Findings(); verdict[0].NeedsPerson {
-		verdict = append(verdict, found...)
-	} else {
-		verdict = append(found, verdict...) // without participants, each of them needs a person
+	c := netstatus.HeadcountOf(rows)
+	verdict := netstatus.Verdict(rows, v.Backups.Findings())
+	for i, f := range verdict {
+		if !f.NeedsPerson { // an open network has no invitations
+			verdict[i].Next = ""
+		}
 	}
 	own := here.Server()
 	admissions, _ := node.ViewAdmissions(ctx, s.dir) // only a running node knows whom to ask
@@ -51,9 +48,9 @@ func (s *statusCommand) runOpen(ctx context.Context) error {
 		if v.HasNode {
 			printWrapped(s.App, "", "to be admitted, give other operators your key "+own.Operator.String()+" and your server's fingerprint "+own.Fingerprint())
 		}
-		printBackups(s.App, v.Backups, c.reachable() < c.operators)
+		printBackups(s.App, v.Backups, c.Reachable() < c.Operators)
 	}
-	if c.reachable() == 0 {
+	if c.Reachable() == 0 {
 		return exit.WithHint(fmt.Errorf("no node of network %s answers", v.Name), exit.Network,
 			"check this machine's connection"+prose.Mark(v.HasNode, ", and its node: holdfast node status"))
 	}
@@ -99,7 +96,7 @@ func printOpenNodes(a *cli.App, rows []census.Row) {
 		for _, n := range r.Asked {
 			reach := n.Reach.Text()
 			if n.IsAway() {
-				reach = awayText(n.AwayUntil)
+				reach = census.AwayText(n.AwayUntil)
 			}
 			line(labelIn(r.Participant, prose.Mark(r.Self, " (you)"), nameWidth), reach, prose.Mark(n.Answered(), prose.FormatSize(n.Offered)), r.Fingerprint())
 		}

@@ -99,15 +99,13 @@ func middleOf(r census.Row, node int) string {
 	case r.Asked[node].Refusal != "":
 		return "refuses"
 	case r.Asked[node].IsAway():
-		return awayText(r.Asked[node].AwayUntil)
+		return census.AwayText(r.Asked[node].AwayUntil)
 	case !r.Asked[node].Answered():
 		return census.Silent.Text()
 	}
 	n := r.Asked[node]
 	return nodeColumns(n.Reach.Text(), version.WithoutCommit(n.Version), prose.FormatSize(n.Offered), prose.FormatSize(n.Used))
 }
-
-func awayText(until time.Time) string { return "away until " + until.UTC().Format(time.DateOnly) }
 
 func detailsOf(r census.Row) string {
 	text := fmt.Sprintf("%s, fingerprint %s, since %s", r.Name, r.Fingerprint(), r.Since.UTC().Format(time.DateOnly))
@@ -132,7 +130,7 @@ func notesOn(r census.Row, majority int) (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s is reached through %s", who, n.Through))
 		}
 		if n.Answered() && !n.AwayUntil.IsZero() {
-			notes = append(notes, who+" has announced that it will be "+awayText(n.AwayUntil))
+			notes = append(notes, who+" has announced that it will be "+census.AwayText(n.AwayUntil))
 		}
 		if n.Leaving {
 			isSilent := !n.Answered() && n.Refusal == ""

@@ -96,7 +96,7 @@ func TestWhichFlagsMayBeEmpty(t *testing.T) {
 			}
 			_, isAmount := f.Value.(cli.Amount)
 			isText := isAmount || strings.HasPrefix(f.Value.Type(), "string")
-			isExempt := refused || c.Name() == "backup"
+			isExempt := refused || cli.Clears(f) || c.Name() == "backup"
 			if isExempt || !isText {
 				return
 			}

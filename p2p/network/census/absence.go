@@ -49,3 +49,6 @@ func endIn(a networkrpc.About, node ident.PublicKey, now time.Time) time.Time {
 	}
 	return end
 }
+
+// AwayText words the end of an announced absence.
+func AwayText(until time.Time) string { return "away until " + until.UTC().Format(time.DateOnly) }
