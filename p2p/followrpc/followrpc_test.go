@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"strings"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -48,7 +49,7 @@ func TestAdmissionsArriveOnlyIfWellFormed(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for name, spoil := range map[string]func(*Admissions){
-		"no name":   func(a *Admissions) { a.Circles[0].Endorsers[0].Name = "" },
+		"long name": func(a *Admissions) { a.Circles[0].Endorsers[0].Name = strings.Repeat("x", 1000) },
 		"no quorum": func(a *Admissions) { a.Circles[0].Quorum = 0 },
 		"no vaults": func(a *Admissions) { a.Circles[0].Vaults = -1 },
 	} {
