@@ -82,6 +82,7 @@ func Causes() []cause {
 		{guardian.ErrShare, "check the share for typing errors, or ask the guardian to run holdfast guardian share show"},
 		{guardian.ErrNoSecret, "this vault can only be recovered with its 24 words: holdfast recover --phrase-file FILE"},
 		{devices.ErrUnnamed, "name the vault by its ID: holdfast recover VAULT --share FILE --share FILE --bootstrap ADDR"},
+		{replica.ErrOutrun, "run the command again"},
 		{lookup.ErrTwoChains, "nothing was read or written; ask an operator that you know to be in the network today for its fingerprint, " +
 			"and repeat this command with --current-operator FINGERPRINT"},
 		{lookup.ErrManyVaults, "name one of them: holdfast recover VAULT --phrase-file KIT, or --vault VAULT with other commands"},

@@ -110,7 +110,7 @@ func readAfterTheFounders(s *Street, python func(args ...string) (out, said stri
 	}
 	owner.Run("vault", "paper", "--noted")
 	owner.Run("offsite", "run")
-	owner.Run("offsite", "check")
+	owner.Run("offsite", "check", usb, "--no-locks")
 
 	var disks []string
 	for _, shop := range newcomers {

@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
 )
 
 // admitting returns a node that shows a following vault after its members have admitted some servers, one by one.
@@ -115,4 +116,19 @@ func TestAMandateWithoutAcksIsNoRival(t *testing.T) {
 			t.Errorf("in doubt: %v, %v", doubtful, err)
 		}
 	})
+}
+
+// A holder asks the same nodes, and never again removes a shard if it is told of a fork.
+func TestEveryRivalInAFollowingVaultIsAFork(t *testing.T) {
+	honest, truth := admitting(t, "toys", "shoes", "deli")
+	liar, _ := admitting(t, "toys", "puppet")
+	behind, _ := admitting(t, "toys")
+	for want, other := range map[ledgerrpc.Rival]teller{ledgerrpc.Forked: liar, ledgerrpc.NoRival: behind} {
+		synctest.Test(t, func(t *testing.T) {
+			f, nodes := namedFinder(t, honest, other)
+			if got := Follower(f.Client, Keys(nodes), time.Minute).FindRival(t.Context(), truth); got != want {
+				t.Errorf("rival %d, not %d", got, want)
+			}
+		})
+	}
 }
