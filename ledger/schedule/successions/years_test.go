@@ -130,22 +130,31 @@ func (y *years) hasQuorum() bool {
 	return count(y.members, func(s server) bool { return y.isUp(s.operator) }) >= y.quorum()
 }
 
-// observe counts a day of absence at each running node.
+// observe counts a day of absence. A node that returns only while no quorum runs is not heard by all.
 func (y *years) observe() {
 	working := y.hasQuorum()
-	for other := range operators {
-		if y.isUp(other) {
-			y.unheard[other] = 0
+	for o := range operators {
+		if working && y.isUp(o) {
+			y.unheard[o] = 0
 		} else if working {
-			y.unheard[other]++
+			y.unheard[o]++
 		}
-		for o := range operators {
-			inContact := y.isUp(o) && working
-			if y.isUp(o) && y.isUp(other) {
-				y.missed[o][other] = 0
-			} else if inContact || y.weak == countsAlone {
-				y.missed[o][other]++
-			}
+		y.observeAt(o, working)
+	}
+}
+
+// observeAt counts at one node, which does so only while it has a vote.
+func (y *years) observeAt(o int, working bool) {
+	if !slices.Contains(y.members, server{operator: o}) {
+		clear(y.missed[o][:])
+		return
+	}
+	inContact := y.isUp(o) && working
+	for other := range operators {
+		if y.isUp(o) && y.isUp(other) {
+			y.missed[o][other] = 0
+		} else if inContact || y.weak == countsAlone {
+			y.missed[o][other]++
 		}
 	}
 }
