@@ -10,6 +10,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/pace"
 	"holdfast/store/logs"
 )
 
@@ -77,21 +78,41 @@ func Ask(ctx context.Context, q Question) *Poll {
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, pollTime)
+	ctx, cancel := q.limit(ctx)
 	defer cancel()
-	var grace *time.Timer
+	var endGrace func()
 	for i, answer := range fan.Out(p.nodes, func(node ident.PublicKey) reply { return q.ask(ctx, node) }) {
 		if answer.err == nil {
 			p.answers[p.nodes[i]] = answer.listed
 		} else if r, ok := errors.AsType[refusalError](answer.err); ok {
 			p.refusals[p.nodes[i]] = r.Reason()
 		}
-		if grace == nil && p.Verdict(Position{}) != Undecided {
-			grace = time.AfterFunc(q.Grace, cancel)
-			defer grace.Stop()
+		if endGrace == nil && p.Verdict(Position{}) != Undecided {
+			endGrace = q.afterGrace(ctx, cancel)
+			defer endGrace()
 		}
 	}
 	return p
+}
+
+// limit bounds the whole question. The waits of a fence grow on a slow line, because the commit that follows
+// gives no rows to an unheard seat. A reader loses nothing with one, and does not wait longer.
+//
+// SPEC: The waits for a fence grow on [slow lines](protocol.md#slow-lines).
+func (q Question) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if q.Fence {
+		return pace.Within(ctx, pollTime)
+	}
+	return context.WithTimeout(ctx, pollTime)
+}
+
+// afterGrace calls f when the rest has had its time, unless stop is called before. The context is that of limit.
+func (q Question) afterGrace(ctx context.Context, f func()) (stop func()) {
+	if q.Fence {
+		return pace.AfterFunc(ctx, q.Grace, f)
+	}
+	timer := time.AfterFunc(q.Grace, f)
+	return func() { timer.Stop() }
 }
 
 func (q Question) ask(ctx context.Context, node ident.PublicKey) reply {

@@ -123,6 +123,30 @@ func TestTheStepThatRepairNamesFinishesACutCommit(t *testing.T) {
 	})
 }
 
+// The next gateway closes the logs that a cut commit has left open. The other shops answer it long before the slow one.
+func TestAShopWithAFullQueueGetsItsRowsAfterACutCommit(t *testing.T) {
+	playFive(t, func(w *world) {
+		g := w.owner.Serve()
+		g.Do(http.MethodPut, bucket, nil)
+		w.film = w.random(100_000)
+		g.Do(http.MethodPut, filmPath, w.film)
+		w.owner.Machine.SetCut(true)
+		w.stop(g)
+		w.owner.Machine.SetCut(false)
+		if !w.wasCommitCut {
+			w.Fatal("the commit was not cut")
+		}
+		w.Shops[2].Machine.SetLine(busyLine)
+		time.Sleep(6 * time.Minute) // the nodes measure their connections every five
+		g = w.owner.Serve()
+		w.compareFilm(g)
+		w.stop(g)
+		if w.completed()+w.lacking() > 0 {
+			w.Error("the gateway has given up shards")
+		}
+	})
+}
+
 // Those who dial the closed shop back have measured the slow round trips of the first one.
 func TestAClosedShopFindsRelaysBesideAFullQueue(t *testing.T) {
 	if os.Getenv(envPlays) == "" {
