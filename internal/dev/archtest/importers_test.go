@@ -19,8 +19,8 @@ func TestImportersStaySmall(t *testing.T) {
 		pkg, name string
 		mostKiB   int64
 	}{
-		{"cmd/holdfast/cli", "App", 2400},
-		{"vault", "Session", 2250},
+		{"cmd/holdfast/cli", "App", 2000},
+		{"vault", "Session", 1800},
 		{"p2p", "Host", 750},
 		{"bucket/tablestore", "Store", 1250},
 	} {
