@@ -28,7 +28,9 @@ func extendHelp(a *cli.App, root *cobra.Command) {
 			return nil
 		}
 		if t, ok := topicNamed(asked); ok {
-			a.Printf("%s", t.text(cmp.Or(a.Width(), cli.DefaultWidth)))
+			for _, line := range t.lines(cmp.Or(a.Width(), cli.DefaultWidth)) {
+				a.Printf("%s\n", line)
+			}
 			return nil
 		}
 		found, rest, err := root.Find(args)

@@ -64,7 +64,7 @@ func TestTopicsHideNoCommand(t *testing.T) {
 			if _, _, err := newRoot(a).Find([]string{name}); err == nil {
 				t.Errorf("%s is a command too", name)
 			}
-			if help := helpOf(t, "help", name); !strings.Contains(help, topic.wishes[0].command) {
+			if help := helpOf(t, "help", name); !strings.Contains(help, "\n  "+topic.wishes[0].command+"\n") {
 				t.Errorf("help %s:\n%s", name, help)
 			}
 		}

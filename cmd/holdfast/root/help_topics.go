@@ -108,11 +108,11 @@ func topicsLine() string {
 	return "holdfast help TOPIC explains " + strings.Join(topicNames(), ", ") + "."
 }
 
-// text fits a topic to a width. Commands stay whole, to be copied.
-func (t topic) text(width int) string {
-	text := prose.Wrap(t.about, width) + "\n"
+// lines fits a topic to a width. Commands stay whole, to be copied.
+func (t topic) lines(width int) []string {
+	lines := strings.Split(prose.Wrap(t.about, width), "\n")
 	for _, w := range t.wishes {
-		text += "\nTo " + w.what + ":\n  " + w.command + "\n"
+		lines = append(lines, "", "To "+w.what+":", "  "+w.command)
 	}
-	return text
+	return lines
 }
