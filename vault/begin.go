@@ -35,7 +35,7 @@ func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 	if err := s.Replica.Profile.CheckKeys(); err != nil {
 		return st, err
 	}
-	if err := s.Replica.WarnLost(); err != nil {
+	if err := s.Replica.WarnLost(ctx); err != nil {
 		return st, err
 	}
 	if err := s.Replica.CheckCharter(); err != nil {

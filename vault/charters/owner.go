@@ -12,7 +12,7 @@ import (
 // the vault's, nobody else on this machine writes, the view is new, and what an
 // interrupted run has begun is finished.
 func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
-	return chg.beginOwner(ctx, e, chg.WarnLost)
+	return chg.beginOwner(ctx, e, func() error { return chg.WarnLost(ctx) })
 }
 
 // beginChange is BeginOwner without the advice to renew lost votes, since every change renews them.

@@ -174,7 +174,7 @@ func (s *stage) run(ctx context.Context) (err error) {
 	if _, err := rep.Sync(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(rep.CheckGrant(), rep.WarnLost()); err != nil {
+	if err := errors.Join(rep.CheckGrant(), rep.WarnLost(ctx)); err != nil {
 		return err
 	}
 	if err := rep.ResumeLane(ctx, s.lane); err != nil {

@@ -111,6 +111,18 @@ func (rep *Replica) Outdated() (names []string) {
 	return names
 }
 
+// greetOutdated is Outdated once those members have shown their certificates. A refusal can come before its hello.
+func (rep *Replica) greetOutdated(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	defer cancel()
+	for _, a := range rep.heard {
+		if errors.Is(a.Err, ledger.ErrNotMember) {
+			_, _ = rep.Host.Greet(ctx, a.Member.Node) // without an answer, what is known counts
+		}
+	}
+	return rep.Outdated()
+}
+
 // UnlessRebuilt follows the advice to renew the votes of members that are Outdated.
 func UnlessRebuilt(names []string) string {
 	return "unless " + prose.Some(names) + " was rebuilt on another machine; in that case its old server has started again, and must be stopped for good"
@@ -121,7 +133,7 @@ const VotesByAdmission = "the operators give a rebuilt server its vote again onc
 
 // WarnLost tells a writer which members have lost their votes. Where no quorum is left
 // it is an error: what would be sent could never become a snapshot.
-func (rep *Replica) WarnLost() error {
+func (rep *Replica) WarnLost(ctx context.Context) error {
 	v := rep.Voters()
 	if err := v.Check(); err != nil || len(v.Lost) == 0 {
 		return err
@@ -129,7 +141,7 @@ func (rep *Replica) WarnLost() error {
 	next := ": holdfast vault change --renew --phrase-file KIT gives them new keys"
 	if rep.charter.Follows() {
 		next = "; " + VotesByAdmission
-	} else if outdated := rep.Outdated(); len(outdated) > 0 {
+	} else if outdated := rep.greetOutdated(ctx); len(outdated) > 0 {
 		next += ", " + UnlessRebuilt(outdated)
 	}
 	if v.LacksAnswers() {
