@@ -87,6 +87,23 @@ func TestLastAdmissionCountsWithinSeconds(t *testing.T) {
 	})
 }
 
+func TestFailedMotionIsMadeAgainWithinTheTurn(t *testing.T) {
+	onStreet(t, 5, func(s *street) {
+		newcomer := s.join()
+		newcomer.full.Store(true)
+		s.admit(newcomer, s.voters())
+		s.pass(10 * time.Second)
+		if !s.isCandidate(newcomer) {
+			t.Fatal(s.describe())
+		}
+		newcomer.full.Store(false)
+		s.pass(30 * time.Second)
+		if !s.votes(newcomer) {
+			t.Error(s.describe())
+		}
+	})
+}
+
 func TestPresentMemberKeepsItsVote(t *testing.T) {
 	onStreet(t, 5, func(s *street) {
 		out := s.shops[4].Operator.Public()

@@ -20,6 +20,9 @@ const (
 	longestTail = 5 * time.Second
 )
 
+// leastRetry is the shortest pause before a motion that has failed is made again.
+const leastRetry = 2 * time.Second
+
 // driveLimit bounds one drive. One that outlasts its turn may still succeed, if the next driver is absent.
 const driveLimit = 30 * time.Minute
 
@@ -53,7 +56,7 @@ func (m *Manager) driveAll(ctx context.Context, due []ledger.Chain) {
 	}
 	err := m.turns.scheduler.Each(ctx, vaults, func(ctx context.Context, vault ident.CID) error {
 		if err := m.takeTurn(ctx, vault); err != nil && ctx.Err() == nil {
-			m.Log.Info("the members' change of a vault's rules is not made in this turn", "vault", vault.String(), "reason", err)
+			m.Log.Info("the members' change of a vault's rules is not made yet", "vault", vault.String(), "reason", err)
 		}
 		return nil
 	})
@@ -123,8 +126,26 @@ func (m *Manager) takeTurn(ctx context.Context, vault ident.CID) error {
 	if t.isEmpty() {
 		return nil
 	}
-	if err := d.run(ctx, t); !errors.Is(err, errSucceeded) {
-		return err
+	err = d.run(ctx, t)
+	if err == nil || errors.Is(err, errSucceeded) {
+		return nil
 	}
-	return nil
+	d.tryAgain(t.steps)
+	return err
+}
+
+// tryAgain makes the vault due once more within this turn, unless the store has handed the turn out. A newcomer that is
+// still catching up fails a motion, and the next turn may be far. A step that has failed for long costs nothing more.
+//
+// SPEC: If a motion fails, it tries again within its turn, after as long as the step has been due.
+func (d *drive) tryAgain(steps []planned) {
+	var due time.Time
+	for _, p := range steps {
+		due = later(due, p.wish.Due)
+	}
+	now := d.Now().Round(0)
+	again := now.Add(max(now.Sub(due), leastRetry))
+	if d.key.IsZero() && again.Before(d.turn.End) {
+		d.turns.postpone(d.chain.ID(), again)
+	}
 }
