@@ -133,7 +133,8 @@ func readAfterTheFounders(s *Street, python func(args ...string) (out, said stri
 		args := append(slices.Clone(from), "--phrase-file", kit)
 		out, said, err := python(append(args, "snapshots")...)
 		lines := strings.Split(strings.TrimSpace(out), "\n")
-		if err != nil || said != "" || len(lines) != 2 {
+		warns := strings.Count(said, "\n") > 1 // it always names the vault
+		if err != nil || warns || len(lines) != 2 {
 			s.Fatalf("the Python reader lists: %v\n%s%s", err, out, said)
 		}
 		target := filepath.Join(s.TempDir(), "extracted")
