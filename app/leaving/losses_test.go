@@ -3,6 +3,7 @@
 package leaving
 
 import (
+	"slices"
 	"testing"
 
 	"holdfast/node/drain"
@@ -33,5 +34,19 @@ func TestDataOnItsWayNeedsNoAnswer(t *testing.T) {
 	d := drain.Status{Vaults: []drain.VaultStatus{{Vault: "moving", Shards: 1}, {Vault: "stuck", Shards: 1, NoRoom: true}, {Vault: "empty"}}}
 	if got := Unanswered(Waits(d, nil)); len(got) != 1 || got[0].ID != "stuck" {
 		t.Errorf("unanswered: %+v", got)
+	}
+}
+
+func TestAFollowingVaultWaitsForNoOwner(t *testing.T) {
+	d := drain.Status{
+		VotesIn: []string{"owner's", "passes on", "too few"}, Following: []string{"passes on", "too few", "full"}, NoSuccessor: []string{"too few"},
+		Vaults: []drain.VaultStatus{{Vault: "too few", Shards: 1, NoRoom: true}, {Vault: "full", Shards: 1, NoRoom: true}},
+	}
+	var causes []Cause
+	for _, w := range Waits(d, nil) {
+		causes = append(causes, w.For)
+	}
+	if want := []Cause{OwnerReplaces, MembersReplace, OperatorsAdmit, OperatorsAdmit}; !slices.Equal(causes, want) {
+		t.Errorf("the causes are %v instead of %v", causes, want)
 	}
 }
