@@ -30,13 +30,15 @@ func changeCost(t *testing.T, vaults int) (bytes int64) {
 		s.pass(time.Minute)
 		before := s.traffic.Load()
 		s.welcome()
-		for waited := 0; slices.ContainsFunc(all, func(v ident.CID) bool { return len(s.chainOf(v).Current().Members) < 5 }); waited++ {
+		hasVote := func(v ident.CID) bool { return len(s.chainOf(v).Current().Members) == 5 }
+		for waited := 0; len(all) > 0; waited++ {
 			if waited > 60 {
-				t.Fatal("the newcomer lacks a vote after a minute")
+				t.Fatalf("after a minute the newcomer lacks a vote in %d of %d vaults; -logs shows why", len(all), vaults)
 			}
 			time.Sleep(time.Second) // it ends together with the drivers' wait
 			s.write()
 			synctest.Wait()
+			all = slices.DeleteFunc(all, hasVote)
 		}
 		bytes = s.traffic.Load() - before
 	})
