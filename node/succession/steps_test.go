@@ -124,6 +124,9 @@ func TestAbsenceCountsOnlyTimeInContact(t *testing.T) {
 		s.stays("only the clocks have jumped", absentAfter/8)
 		s.shops[3].stop()
 		s.pass(2 * absentAfter)
+		if w, _ := s.shops[0].manager.presences.get(s.vault); w.of(away.server(), true).Due != 0 {
+			t.Error("a jump of the clock, or time without a quorum, counts as absence")
+		}
 		s.shops[3].start()
 		s.stays("there was no quorum", absentAfter/8)
 		s.refuses(ledger.Step{Kind: ledger.StepDrop, Out: away.Operator.Public()})
