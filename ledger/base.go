@@ -31,6 +31,14 @@ func (b base) after(prev, next Charter) *base {
 	return &b
 }
 
+// withReturned returns the base as if the members that a charter seats had never left.
+//
+// SPEC: Lowering does not count a member that the owner has brought back, so a step removes that one from its base too.
+func (b base) withReturned(in Charter) base {
+	b.members = slices.DeleteFunc(slices.Clone(b.charter.Members), func(m Member) bool { return !in.seats(m) })
+	return b
+}
+
 // count notes what the owner has changed.
 func (b *base) count(prev, next Charter) {
 	b.members = slices.DeleteFunc(slices.Clone(b.members), func(m Member) bool { return !next.seats(m) })

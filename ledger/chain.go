@@ -86,7 +86,8 @@ func (c Chain) Append(l Link) (Chain, error) {
 	if e.Kind != KindRescue && absent(now.charter, c.Base()) == 0 {
 		next.earliest = next.since
 	}
-	next.base, next.marked = now.base.after(now.charter, s.Charter), now.marked.after(now.charter, s.Charter)
+	next.base = now.base.after(now.charter, s.Charter)
+	next.marked = now.marked.withReturned(now.charter).after(now.charter, s.Charter)
 	if s.Waited {
 		next.marked = newBase(s.Charter)
 	}

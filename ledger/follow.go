@@ -123,7 +123,7 @@ func checkNoNewCandidates(prev, next Charter) error {
 	return nil
 }
 
-// SPEC: introduces follow, or lowers its absent
+// SPEC: introduces follow, lowers its absent, or stops declining an operator to which it gives no new vote or place
 func consents(prev, next Charter) []string {
 	switch {
 	case !next.Follows():
@@ -133,7 +133,22 @@ func consents(prev, next Charter) []string {
 	case next.Follow.AbsentAfter < prev.Follow.AbsentAfter:
 		return []string{fmt.Sprintf("an absent member is replaced after %d s instead of %d s", next.Follow.AbsentAfter, prev.Follow.AbsentAfter)}
 	}
+	if n := len(noLongerDeclined(prev, next)); n > 0 {
+		return []string{fmt.Sprintf("the members may bring in operators that were declined (%d)", n)}
+	}
 	return nil
+}
+
+// noLongerDeclined returns the operators that the members may bring in under next, and not under prev. Their
+// admissions may still stand. One that gets a vote or a place is left out, since other rules count that.
+func noLongerDeclined(prev, next Charter) []ident.PublicKey {
+	return slices.DeleteFunc(slices.Clone(prev.Declined), func(o ident.PublicKey) bool {
+		_, voted := prev.Member(o)
+		_, votes := next.Member(o)
+		seated := votes && !voted
+		admitted := next.Admits(o) && !prev.Admits(o)
+		return seated || admitted || next.Declines(o)
+	})
 }
 
 // newlyDeclined returns the operators whom the owner refuses in next, and did not in prev. One that

@@ -230,6 +230,40 @@ func TestRefusalCountsAsARemoval(t *testing.T) {
 	}
 }
 
+// The operators' admissions of a declined operator may still stand, so the members would bring it back at once.
+func TestTakingBackARefusalWaits(t *testing.T) {
+	s := newStreet(5)
+	next, _ := s.change(declining("x"))
+	s.Succeed(s.owner, next, false)
+	_, w := s.change(func(c *ledger.Charter) { c.Declined = nil })
+	if len(w.Cools) != 1 || w.Check() != nil {
+		t.Errorf("it waits for %v, and is refused with %v", w.Why(), w.Check())
+	}
+	_, w = s.change(func(c *ledger.Charter) {
+		c.Declined = nil
+		s.Seat(c, ledgertest.NewMember("x").Server())
+	})
+	if w.Waits() {
+		t.Errorf("a vote from the owner waits: %v", w.Why())
+	}
+}
+
+func TestStepRemovesAReturnedMemberFromTheOlderBase(t *testing.T) {
+	s := newStreet(5, "a")
+	away := s.Charter.Members[0]
+	next, _ := s.change(func(c *ledger.Charter) {
+		c.Admitted = s.Charter.Holders()
+		c.Members = slices.Clone(c.Members[1:])
+	})
+	s.Succeed(s.owner, next, false)
+	next, _ = s.change(func(c *ledger.Charter) { s.Seat(c, away.Server()) })
+	s.Succeed(s.owner, next, false)
+	s.take(ledger.Step{Kind: ledger.StepReplace, Out: away.Operator, In: operatorOf("a")})
+	if _, w := s.byWords(operatorOf("a"), "stranger"); w.Waited {
+		t.Errorf("the members' step counts as the owner's: %v", w.Why())
+	}
+}
+
 func TestKeepsUndo(t *testing.T) {
 	s := newStreet(4, "a", "b")
 	release, founders := s.Charter.CID(), s.Chain.First().Members

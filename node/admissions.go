@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/errkind"
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -70,7 +71,7 @@ func (n *Node) resolve(ctx context.Context, ref string) (key ident.PublicKey, no
 	case p.State == network.Removed:
 		return key, nil, fmt.Errorf("%s: %w", p.Label, network.ErrRemoved)
 	case !p.Operator:
-		return key, nil, fmt.Errorf("%s is a merchant, and has no node: %w", p.Label, network.ErrStranger)
+		return key, nil, errkind.New(errkind.Invalid, p.Label+" is a merchant, and needs no admission")
 	}
 	return p.Key, p.Nodes, nil
 }

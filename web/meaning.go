@@ -252,7 +252,7 @@ func changeRows(changes []visit.Change) (rows []changeRow) {
 
 func valueOf(c visit.Change, v visit.Value) phrase {
 	switch {
-	case v.Number == 0 && (c.Unit == visit.Switch || c.Rule.IsOffAtZero()):
+	case c.IsOff(v):
 		return say("value_off")
 	case c.Unit == visit.Switch:
 		return say("value_on")

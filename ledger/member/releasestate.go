@@ -185,12 +185,13 @@ func (s releaseState) judgeConsent() verdict {
 
 // judgeUndo decides whether this member may take the release back under the charter in force.
 func (s releaseState) judgeUndo(charter ident.CID, now int64, doubt bool) verdict {
+	needsClock := s.Closed || s.undoBegun() || s.isLimited()
 	switch {
 	case !s.certified():
 		return notCertified
 	case s.heldBack() && s.UndoUnder == charter:
 		return alreadySigned
-	case doubt && (s.Closed || s.undoBegun()), doubt && s.isLimited():
+	case doubt && needsClock:
 		return clockInDoubt
 	case s.isLimited() && now >= s.Limit:
 		return tooLate

@@ -15,6 +15,9 @@ import (
 
 var manyVaults = flag.Int("vaults", 24, "that TestOneChangeOfManyVaults compares with a quarter as many")
 
+// timeForVault is the virtual time that each vault may add to a change. A node drives only a few vaults at once.
+const timeForVault = 250 * time.Millisecond
+
 // changeCost admits a newcomer to some vaults, and returns the traffic until it has a vote in all of them.
 // The owner of another vault writes meanwhile.
 func changeCost(t *testing.T, vaults int) (bytes int64) {
@@ -31,9 +34,10 @@ func changeCost(t *testing.T, vaults int) (bytes int64) {
 		before := s.traffic.Load()
 		s.welcome()
 		hasVote := func(v ident.CID) bool { return len(s.chainOf(v).Current().Members) == 5 }
-		for waited := 0; len(all) > 0; waited++ {
-			if waited > 60 {
-				t.Fatalf("after a minute the newcomer lacks a vote in %d of %d vaults; -logs shows why", len(all), vaults)
+		welcomed := time.Now()
+		for len(all) > 0 {
+			if waited := time.Since(welcomed); waited > time.Minute+time.Duration(vaults)*timeForVault {
+				t.Fatalf("after %v the newcomer lacks a vote in %d of %d vaults; -logs shows why", waited, len(all), vaults)
 			}
 			time.Sleep(time.Second) // it ends together with the drivers' wait
 			s.write()
@@ -41,6 +45,7 @@ func changeCost(t *testing.T, vaults int) (bytes int64) {
 			all = slices.DeleteFunc(all, hasVote)
 		}
 		bytes = s.traffic.Load() - before
+		t.Logf("%d vaults: %v of virtual time", vaults, time.Since(welcomed))
 	})
 	t.Logf("%d vaults: %d bytes for each, %v for each with the set-up", vaults, bytes/int64(vaults), time.Since(began)/time.Duration(vaults))
 	return bytes

@@ -149,9 +149,12 @@ func (o *Offering) retry(ctx context.Context, err error) error {
 	if o.only > 0 {
 		return err
 	}
-	giveUp := hopeless || o.Optional && (r.Bound == 0 || o.renewed)
+	isFree := r.Bound == 0 || o.renewed
+	isDispensable := o.Optional && isFree
+	giveUp := hopeless || isDispensable
 	// Members repeat their votes without judging again: only a new attempt shows how many refuse.
-	if !giveUp && r.Bound == 0 && (o.renewed || !r.AnyFirm()) {
+	learnsNothing := o.renewed || !r.AnyFirm()
+	if !giveUp && r.Bound == 0 && learnsNothing {
 		return err
 	}
 	// Too few may have answered to outnumber a liar, so his floor must not make the writer wait for clocks.

@@ -137,7 +137,10 @@ func (drv Driver) FreezeForRescue(ctx context.Context, how Freezing, heads map[i
 
 // isCommon reports whether so many freezes name an entry, or a higher one, that an honest member has it.
 func (drv Driver) isCommon(l ledger.LaneStart, answers []poll.Answer[Frozen]) bool {
-	covers := func(o ledger.LaneStart) bool { return o.Lane == l.Lane && (o.Entry == l.Entry || o.Height > l.Height) }
+	covers := func(o ledger.LaneStart) bool {
+		reaches := o.Entry == l.Entry || o.Height > l.Height
+		return o.Lane == l.Lane && reaches
+	}
 	named := 0
 	for _, a := range answers {
 		if a.Err == nil && slices.ContainsFunc(a.Value.freeze.Lanes, covers) {
@@ -240,7 +243,8 @@ func (drv Driver) levelOne(ctx context.Context, m ledger.Member, f ledger.Freeze
 	var failed error
 	for lane, start := range starts {
 		has := at[lane]
-		if has.Height > start.Height || has.Entry == start.Entry && has.Attempt >= start.Attempt {
+		hasCertificate := has.Entry == start.Entry && has.Attempt >= start.Attempt
+		if has.Height > start.Height || hasCertificate {
 			continue
 		}
 		// At the height of its head, it is for the member's vote to say whether it has enough.
@@ -291,7 +295,8 @@ func (drv Driver) fetchStart(ctx context.Context, m ledger.Member, l ledger.Lane
 	placed := e.Lane == l.Lane && e.Height == l.Height && e.Prev == drv.EntryAt(l.Lane, l.Height-1)
 	// Members keep no rival above MaxAttempt, nor one below the head.
 	rival := l.Height == head && c.Attempt <= ledger.MaxAttempt
-	if link.Cert.IsZero() || link.Body == nil || c.Attempt < l.Attempt || !placed || !drv.has(l) && !rival {
+	fits := drv.has(l) || rival
+	if link.Cert.IsZero() || link.Body == nil || c.Attempt < l.Attempt || !placed || !fits {
 		return ledger.Link{}, fmt.Errorf("freeze of %s: %w", m.Name, poll.ErrFork)
 	}
 	return link, nil

@@ -47,7 +47,8 @@ func (drv Driver) ackOf(ctx context.Context, m ledger.Member, link ledger.Link, 
 		return ident.Signed{}, err
 	}
 	a, err := ledger.VerifyAck(signed, drv.Charter())
-	if err == nil && (a.Operator != m.Operator || a.Entry != e.CID() || a.Place != cert.Place()) {
+	isOther := a.Operator != m.Operator || a.Entry != e.CID() || a.Place != cert.Place()
+	if err == nil && isOther {
 		err = fmt.Errorf("ack of %s: %w", m.Name, poll.ErrFork)
 	}
 	return signed, err

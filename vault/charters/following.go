@@ -34,10 +34,11 @@ type Following struct {
 	After   time.Duration // of absence, a member is replaced; zero means ledger.DefaultAbsence
 }
 
-// FollowingOf returns the wish for a vault that takes the place of an old one. Only a charter of version 3
-// shows that its owner has ended following.
+// FollowingOf returns the wish for a vault that takes the place of an old one. An old vault that could have
+// followed, and does not, hands that choice on.
 func FollowingOf(old ledger.Charter) Following {
-	if old.NamesServers() && !old.Follows() {
+	couldFollow := Following{}.check(old.Network, ZonesOf(old.Members)) == nil
+	if couldFollow && !old.Follows() {
 		return Following{Consent: Refused}
 	}
 	return Following{After: old.AbsentAfter()}
@@ -59,7 +60,9 @@ type Site struct {
 //
 // SPEC: A new vault in a closed network follows if it has at least four members, none in an own store, and all nodes read version 3.
 func (f Following) Decide(at Site) (ledger.Follow, error) {
-	isDefault := f.Consent == Unsaid && at.Closed
+	hasFollowed := f.After != 0 // see FollowingOf
+	isUsual := at.Closed || hasFollowed
+	isDefault := f.Consent == Unsaid && isUsual
 	if !isDefault && f.Consent != Given {
 		return ledger.Follow{}, nil
 	}

@@ -43,9 +43,10 @@ const (
 	RuleRoster     Rule = "roster"
 )
 
-// IsOffAtZero reports whether a time of 0 turns the rule off.
-func (r Rule) IsOffAtZero() bool {
-	return r == RuleExpiryAfter || r == RuleStrictHolds || r == RuleAbsentAfter
+// IsOff reports whether a value turns the changed rule off.
+func (c Change) IsOff(v Value) bool {
+	canBeOff := c.Unit == Switch || c.Rule == RuleExpiryAfter || c.Rule == RuleStrictHolds || c.Rule == RuleAbsentAfter
+	return canBeOff && v.Number == 0
 }
 
 // Unit says which field of a Value is set.

@@ -271,7 +271,7 @@ func ruleName(r visit.Rule) string {
 
 func valueText(c visit.Change, v visit.Value) string {
 	switch {
-	case v.Number == 0 && (c.Unit == visit.Switch || c.Rule.IsOffAtZero()):
+	case c.IsOff(v):
 		return "off"
 	case c.Unit == visit.Switch:
 		return "on"

@@ -133,7 +133,7 @@ func (c *admitCommand) printAdmitted(ctx context.Context, here site.Site, s ledg
 	case err != nil:
 		c.Say("holdfast network status shows whose admission is still missing")
 	case waits && w.Lacking > 0:
-		c.Say("%s; each of them runs: %s", w.Text(), admitLine(w))
+		c.Say("%s; the command is: %s", w.Text(), admitLine(w))
 	case waits:
 		c.Say("%s", w.Text())
 	case !overview.Following:
@@ -158,6 +158,6 @@ func (c *admitCommand) takeBack(here site.Site, ref string) error {
 		return nil
 	}
 	c.Printf("withdrew the admission of %s\n", visible.Name(s.Name))
-	c.Say("vaults that have taken it in keep it until a quorum has run: %s", remedy.Command{"network", "remove", s.Operator.Short()})
+	c.Say("a vault that has already taken it in keeps it, unless a quorum removes it from the network for good")
 	return nil
 }

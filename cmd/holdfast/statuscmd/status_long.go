@@ -84,7 +84,8 @@ func forThisVault(f health.Facts, line string) string {
 // forOperators fits the next step of a line to what the operators do, and to what the owner has requested.
 func forOperators(f health.Facts, line string) string {
 	step := f.Status.Next(f.Standing)
-	if start, ends := strings.CutSuffix(line, health.StepText(step)); ends && (f.PlanForEnds(step) != nil || f.Closed || f.Charter.Follows()) {
+	differs := f.PlanForEnds(step) != nil || f.Closed || f.Charter.Follows()
+	if start, ends := strings.CutSuffix(line, health.StepText(step)); ends && differs {
 		return start + f.StepText(step)
 	}
 	return line
