@@ -13,9 +13,9 @@ import (
 // AwaitOperators is the remedy that the members carry out, once their operators have admitted a server.
 const AwaitOperators remedy.Kind = "await_operators"
 
-// byOperators says what the members do, and where to see whose admission is missing.
+// byOperators says what the members do, and where to see how far they are.
 func byOperators(text string) remedy.Remedy {
-	return remedy.Remedy{Kind: AwaitOperators, Text: text + "; {command} shows whose admission is missing", Command: remedy.Command{"network", "status"}}
+	return remedy.Remedy{Kind: AwaitOperators, Text: text + "; {command} shows who is there, and who waits for admission", Command: remedy.Command{"network", "status"}}
 }
 
 // planWhileFollowing returns nil for a step that is the same in every vault.
@@ -28,7 +28,7 @@ func (f Facts) planWhileFollowing(s status.Step) remedy.Plan {
 		text := "the operators give its vote to a newcomer after " + prose.FormatSpan(f.Charter.AbsentAfter())
 		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + text)}
 	case status.StepAddServer:
-		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + "the operators admit a newcomer that takes over its shards")}
+		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + "the operators invite and admit a newcomer that takes over its shards")}
 	case status.StepRenewVotes:
 		return remedy.Plan{byOperators("the operators give a rebuilt server its vote again once they have admitted it")}
 	case status.StepFinishChange:

@@ -9,8 +9,8 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/ledger"
 	"holdfast/node/admission"
-	"holdfast/node/identity"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/census"
@@ -29,7 +29,8 @@ type View struct {
 
 	Admissions admission.Overview
 
-	HasNode bool // the site has a node of this network, which need not run
+	HasNode bool          // the site has a node of this network, which need not run
+	Server  ledger.Server // of that node
 
 	// Bootstrap has an address of each node that has answered. If it is empty, the list is the last that was saved.
 	Bootstrap []string
@@ -46,9 +47,11 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 		return View{}, err
 	}
 	v := View{Self: k.Self, HasNode: k.withNode}
-	if v.Self.IsZero() && k.withNode {
-		cert, _, _ := identity.ReadCertificate(s.Dir) // it only marks a row
-		v.Self = cert.Operator
+	if k.withNode {
+		v.Server = s.Server()
+	}
+	if v.Self.IsZero() {
+		v.Self = v.Server.Operator
 	}
 	var reports []networkrpc.Report
 	if h, err := s.connect(ctx, k, wait); err == nil {
@@ -75,7 +78,15 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 		return v, fmt.Errorf("network %s is %w, and this machine's list of participants is lost", k.Name, p2p.ErrUnreachable)
 	}
 	v.List, v.Rows = k.List, census.Of(k.List, v.Self, reports, time.Now())
+	v.Admissions.Unseated = slices.DeleteFunc(v.Admissions.Unseated, v.isAway)
 	return v, nil
+}
+
+// isAway reports whether an operator has announced an absence that still lasts.
+func (v View) isAway(op admission.Operator) bool {
+	return slices.ContainsFunc(v.Rows, func(r census.Row) bool {
+		return r.Key == op.Key && slices.ContainsFunc(r.Asked, census.Node.IsAway)
+	})
 }
 
 // survey makes a round, and then asks the nodes that it has not found silent.

@@ -161,7 +161,7 @@ func fingerprints(ch ledger.Charter, keys []ident.PublicKey) string {
 	if len(keys) > most {
 		all = append(all, fmt.Sprintf("and %d more", len(keys)-most))
 	}
-	return strings.Join(all, " ")
+	return strings.Join(all, ", ")
 }
 
 func memberChanges(before, after ledger.Charter) (all []string) {

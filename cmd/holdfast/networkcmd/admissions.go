@@ -46,6 +46,15 @@ func nextForAdmission(w admission.Waiting, self ident.PublicKey) string {
 	return fmt.Sprintf("each of those that are missing runs: %s", admitLine(w))
 }
 
+// printOwnServer shows what another operator compares before it admits this machine's server.
+func printOwnServer(a *cli.App, v site.View) {
+	w, _ := v.Admissions.Of(v.Self)
+	isInNextStep := w.Lacking > 0
+	if v.Admissions.Following && v.Server.Valid() && !isInNextStep {
+		a.Printf("\nyour server has the fingerprint %s\n", v.Server.Fingerprint())
+	}
+}
+
 // sayWhoAdmits tells an inviter what a new operator needs besides the invitation.
 func sayWhoAdmits(ctx context.Context, a *cli.App, s site.Site, name string) {
 	o, _ := s.Admissions(ctx) // the invitation stands, and network status says it later

@@ -88,6 +88,7 @@ func (s *statusCommand) run(ctx context.Context) error {
 	} else {
 		printVerdict(s.App, l.List.Name(), l.verdict)
 		printParticipants(s.App, l.Rows, l.List.Majority(), s.verbose)
+		printOwnServer(s.App, l.View)
 		c := netstatus.HeadcountOf(l.Rows)
 		printBackups(s.App, l.backups, c.Reachable() < c.Operators)
 	}
