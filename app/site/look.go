@@ -78,14 +78,15 @@ func (s Site) Look(ctx context.Context, wait time.Duration) (View, error) {
 		return v, fmt.Errorf("network %s is %w, and this machine's list of participants is lost", k.Name, p2p.ErrUnreachable)
 	}
 	v.List, v.Rows = k.List, census.Of(k.List, v.Self, reports, time.Now())
-	v.Admissions.Unseated = slices.DeleteFunc(v.Admissions.Unseated, v.isAway)
+	v.Admissions.Unseated = slices.DeleteFunc(v.Admissions.Unseated, v.needsNoVote)
 	return v, nil
 }
 
-// isAway reports whether an operator has announced an absence that still lasts.
-func (v View) isAway(op admission.Operator) bool {
+// needsNoVote reports whether an operator has announced its absence, or the site has voted for its removal already.
+func (v View) needsNoVote(op admission.Operator) bool {
 	return slices.ContainsFunc(v.Rows, func(r census.Row) bool {
-		return r.Key == op.Key && slices.ContainsFunc(r.Asked, census.Node.IsAway)
+		isSettled := slices.ContainsFunc(r.Asked, census.Node.IsAway) || slices.Contains(r.Against, v.Self)
+		return r.Key == op.Key && isSettled
 	})
 }
 
