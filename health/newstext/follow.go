@@ -8,8 +8,11 @@ import (
 	"holdfast/ledger"
 )
 
-// followChanges lists the candidates that have another server, and the operators that the owner no longer declines.
+// followChanges lists another consent, the candidates that have another server, and the operators that the owner no longer declines.
 func followChanges(before, after ledger.Charter) (all []string) {
+	if before.Follow != after.Follow {
+		all = append(all, FollowText(after))
+	}
 	for _, s := range after.Candidates {
 		was, stays := before.Candidate(s.Operator)
 		if stays && !was.Same(s) {
