@@ -177,7 +177,9 @@ func (s *street) running() []*shop {
 // voters returns the shops that run and have a vote.
 func (s *street) voters() []*shop {
 	ch := s.charter()
-	return slices.DeleteFunc(s.running(), func(n *shop) bool { return !slices.ContainsFunc(ch.Members, func(m ledger.Member) bool { return m.Server().Same(n.server()) }) })
+	return slices.DeleteFunc(s.running(), func(n *shop) bool {
+		return !slices.ContainsFunc(ch.Members, func(m ledger.Member) bool { return m.Server().Same(n.server()) })
+	})
 }
 
 func (s *street) votes(n *shop) bool {

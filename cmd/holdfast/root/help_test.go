@@ -59,7 +59,7 @@ func TestHelpAllListsTheWholeTree(t *testing.T) {
 
 func TestTopicsHideNoCommand(t *testing.T) {
 	a, _, _ := clitest.New()
-	for _, topic := range topics() {
+	for _, topic := range topics {
 		for _, name := range topic.names {
 			if _, _, err := newRoot(a).Find([]string{name}); err == nil {
 				t.Errorf("%s is a command too", name)
