@@ -40,9 +40,10 @@ func closedShop(t *testing.T, alter func(string, *nodeconfig.Config)) *shoptest.
 	return s
 }
 
-func createVault(s *shoptest.Shop) {
+func createVault(s *shoptest.Shop, flags ...string) {
 	until(s, 0, "setup --dry-run --no-schedule "+s.TempDir()) // it fails until all four take data
-	s.Run(0, "vault", "create", "shop", "--bootstrap", s.Net.BootstrapFile(), "--kit", s.Kit, "--yes", "--code", "2/4")
+	create := []string{"vault", "create", "shop", "--bootstrap", s.Net.BootstrapFile(), "--kit", s.Kit, "--yes", "--code", "2/4"}
+	s.Run(0, append(create, flags...)...)
 	s.Backup("till", "file", clitest.Noise(10_000))
 }
 
@@ -85,7 +86,7 @@ func untilUrgentOnThePage(s *shoptest.Shop) {
 
 func TestFollowNetwork(t *testing.T) {
 	s := closedShop(t, nil)
-	createVault(s)
+	createVault(s, "--absent-after", "0") // only its owner changes its operators
 	const follow = "vault change --follow-network "
 	until(s, 0, follow, "nothing is due")
 	until(s, 0, "status --json", `"network":{"urgent":false,"due":[]}`)
@@ -121,7 +122,7 @@ func TestFollowNetworkRefusesOtherFlags(t *testing.T) {
 	s.On("empty")
 	for line, want := range map[string]string{
 		"--follow-network --rotate": "does not go with --rotate", "--follow-network 1234": "takes no REQUEST",
-		"--dry-run --renew": "--dry-run needs --follow-network", "--accept a": "--accept needs --follow-network",
+		"--dry-run --renew": "--dry-run needs --follow-network", "--accept a": "--phrase-file is needed",
 	} {
 		_, errs := s.Run(64, strings.Fields("vault change "+line)...)
 		s.Has(errs, want)
