@@ -30,7 +30,7 @@ import (
 	"holdfast/bucket/tablestore/memvault"
 )
 
-// The benchmarks of "Many keys" in docs/contributing/benchmarks.md.
+// These benchmarks give the figures of docs/reference/measured.md#many-keys.
 
 var mostKeys = flag.Int("many-keys", 10_000_000, "the larger table of BenchmarkManyKeys, a multiple of 100,000")
 

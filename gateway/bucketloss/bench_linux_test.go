@@ -29,7 +29,7 @@ import (
 
 var watchedKeys = flag.Int("watched-keys", 10_000_000, "the table of BenchmarkWatch, a multiple of 10,000")
 
-// BenchmarkWatch is "The watch for losses" in docs/contributing/benchmarks.md.
+// BenchmarkWatch measures the CPU time that a writer and a trustee spend on the watch for losses.
 func BenchmarkWatch(b *testing.B) {
 	ctx, w := b.Context(), newWatched(b)
 	dir := b.TempDir()

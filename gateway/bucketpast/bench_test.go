@@ -23,7 +23,7 @@ var marketKeys = flag.Int("market-keys", 10_000_000, "the table of BenchmarkOneM
 
 const shopSize = 100 // objects of one merchant
 
-// BenchmarkOneMerchant is "One merchant among ten million keys" in docs/contributing/benchmarks.md.
+// BenchmarkOneMerchant times the rewinds of single merchants among ten million keys.
 func BenchmarkOneMerchant(b *testing.B) {
 	client := memvault.New(erasure.Code{K: 2, N: 4}, 4).Client(1)
 	m := &market{b: b, ledger: memvault.OnDisk{Client: client, Dir: b.TempDir()}, dir: b.TempDir()}
