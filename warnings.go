@@ -12,7 +12,7 @@ func (v *Vault) warnf(format string, args ...any) { v.options.Warn(fmt.Sprintf(f
 // warnOfEvent passes on a backup's warnings. A mount that does not answer is in its result.
 func (v *Vault) warnOfEvent(e backup.Event) {
 	if w, ok := e.(backup.Warning); ok {
-		v.options.Warn(w.Text)
+		v.options.Warn(w.Text.String())
 	}
 }
 
@@ -48,7 +48,7 @@ func (v *Vault) warnOfBackup(stored backup.Result) {
 		v.warnf("secret keys and the recovery kit are left out of this and later backups: %q", stored.NewKeys)
 	}
 	for _, f := range stored.Findings {
-		v.options.Warn(f.Text)
+		v.options.Warn(f.Text.String())
 	}
 	for _, s := range stored.Undumped {
 		v.warnf("%s is running in %q, and a copy of its files may not start; back up a dump of it", s.Product, s.Dir)

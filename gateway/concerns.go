@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/news"
 )
@@ -39,7 +40,7 @@ func (b *board) set(kind concern.Kind, all []concern.Concern) (fresh []concern.C
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	before, checked := b.byKind[kind]
-	if checked && slices.Equal(before, all) {
+	if checked && slices.EqualFunc(before, all, concern.Concern.Equal) {
 		return nil, false
 	}
 	b.byKind[kind] = slices.Clone(all)
@@ -120,7 +121,7 @@ func (g *Gateway) saveReport(stopped bool) {
 	})
 	r := bucketview.GatewayReport{Concerns: own, Stopped: stopped, Unheld: g.unheld, Lost: g.lost}
 	if err := r.Save(g.cfg.Home, g.cfg.Name); err != nil {
-		g.warn("holdfast status cannot show the gateway's alarms: %v", err)
+		g.warn("%v cannot show the gateway's alarms: %v", remedy.Command{"status"}, err)
 	}
 }
 

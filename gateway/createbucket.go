@@ -8,6 +8,7 @@ import (
 	"holdfast/bucket/table"
 	"holdfast/gateway/bucketvault"
 	"holdfast/gateway/s3"
+	"holdfast/internal/remedy"
 )
 
 // Creation asks for a bucket. At most one of its flags is set, and that also changes a bucket that exists.
@@ -54,7 +55,7 @@ func (g *Gateway) makeBuckets(ctx context.Context, s *bucketvault.Store) {
 			continue
 		}
 		if _, err := CreateBucket().run(ctx, s, Creation{Name: name}, Streams{}); err != nil {
-			g.warn("bucket %s was not made: %v; next: holdfast bucket create %s", name, err, name)
+			g.warn("bucket %s was not made: %v; next: %v", name, err, remedy.Command{"bucket", "create", name})
 			return
 		}
 	}

@@ -48,7 +48,7 @@ type condition struct {
 }
 
 // next is nextFor the condition's trouble.
-func (c condition) next() string {
+func (c condition) next() remedy.Remedy {
 	c.store.Alone = c.OwnStore
 	return nextFor(c.store, c.Trouble)
 }
@@ -85,35 +85,36 @@ func (c condition) unwritable() concern.Concern {
 	one := concern.Concern{
 		Kind: bucketview.GatewayUnwritable, Severity: concern.Critical,
 		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), cause),
-		Next:    "check this machine's network connection, and " + startNodes,
-	}
+	}.With(remedy.Stepf("check this machine's network connection, and %v", startNodes()))
 	if c.OwnStore {
-		one.Next = mendDisks + retried
+		one = one.With(remedy.Stepf("%v%s", mendDisks(), retried))
 	}
 	switch {
 	case errors.Is(c.Trouble, tablestore.ErrWaits), errkind.Of(c.Trouble) == errkind.NoRight:
-		one.Next = c.next()
+		one = one.With(c.next())
 	case errors.Is(c.Trouble, table.ErrLost), errors.Is(c.Trouble, tablestore.ErrUnusable):
-		one.Next = "waiting does not help; " +
-			afterLoss(c.store, "stop the gateway, and go on from an earlier state with holdfast serve s3 --take-over --at TIME --phrase-file KIT")
+		one = one.With(remedy.Stepf("waiting does not help; %v",
+			afterLoss(c.store, remedy.Stepf("stop the gateway, and go on from an earlier state with %v", remedy.Command{"serve", "s3", "--take-over", "--at", "TIME", "--phrase-file", "KIT"}))))
 	case errors.Is(c.Trouble, tablestore.ErrUnsaved):
 		one.Next = "free space on this machine's disk, or repair it"
 	case errors.As(c.Trouble, new(*tablestore.UnheardError)):
-		one.Next = "have those nodes started or repaired; only if one is gone for good, stop the gateway and run holdfast serve s3 --without OPERATOR"
+		one = one.With(remedy.Stepf("have those nodes started or repaired"),
+			remedy.Stepf("stop the gateway and run %v", remedy.Command{"serve", "s3", "--without", "OPERATOR"}).When("only if one is gone for good"))
 		if c.OwnStore {
-			one.Next = mendDisks + "; only if one is gone for good, stop the gateway and run holdfast serve s3 --without NAME, with the names above"
+			one = one.With(mendDisks(),
+				remedy.Stepf("stop the gateway and run %v, with the names above", remedy.Command{"serve", "s3", "--without", "NAME"}).When("only if one is gone for good"))
 		}
 	case denial.In(c.Trouble), c.OwnStore && isFull(c.Trouble):
-		one.Next = c.next()
+		one = one.With(c.next())
 	}
 	return one
 }
 
 func (c condition) full() concern.Concern {
 	one := concern.Concern{
-		Kind: bucketview.GatewayFull, Severity: concern.Critical, Next: c.makeRoom().String(),
+		Kind: bucketview.GatewayFull, Severity: concern.Critical,
 		Subject: "the gateway refuses uploads, because the nodes have no space left for this vault",
-	}
+	}.With(c.makeRoom()...)
 	if c.OwnStore {
 		one.Subject = "the gateway refuses uploads, because the store has no space left for this vault"
 	}
@@ -150,7 +151,7 @@ func (c condition) makeRoom() remedy.Plan {
 	case c.expires:
 		remove.Text += ", whose space returns after the retention"
 	default:
-		remove.Text += ", and then request their space back with {command}"
+		remove.Text += ", and then request their space back with " + remedy.Here
 		remove.Command = remedy.Command{"bucket", "forget", "--phrase-file", "KIT"}
 	}
 	return remedy.Plan{situation.LargerOffer(askForSpace, ask), remove}
@@ -158,11 +159,11 @@ func (c condition) makeRoom() remedy.Plan {
 
 func (c condition) uncommitted() concern.Concern {
 	one := concern.Concern{
-		Kind: bucketview.GatewayUncommitted, Severity: concern.Warning, Next: c.next(),
+		Kind: bucketview.GatewayUncommitted, Severity: concern.Warning,
 		Wait: time.Minute, // a machine that has slept commits as soon as it wakes
 		Subject: fmt.Sprintf("the gateway has not committed its writes since %s, so they are neither audited nor repaired",
 			typed.FormatTime(c.Since)),
-	}
+	}.With(c.next())
 	if c.Trouble != nil {
 		one.Subject += ": " + causeIn(c.OwnStore, failure.Text(c.Trouble), c.Trouble)
 	}

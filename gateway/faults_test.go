@@ -16,6 +16,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/buckets/commits"
@@ -146,8 +147,8 @@ func TestOnlyTheNetworkMayFailAChoreOnce(t *testing.T) {
 
 func TestALapsedDeviceIsNotBlamedOnTheNodes(t *testing.T) {
 	for want, lapse := range map[string]*failure.LapseError{
-		"renew it; the gateway then tries again": {Err: replica.ErrNoRight, Next: "renew it"},
-		"join; after joining, start the gateway": {Err: errors.Join(replica.ErrNoRight, ledger.ErrRevoked), Next: "join"},
+		"renew it; the gateway then tries again": {Err: replica.ErrNoRight, Next: remedy.Planf("renew it")},
+		"join; after joining, start the gateway": {Err: errors.Join(replica.ErrNoRight, ledger.ErrRevoked), Next: remedy.Planf("join")},
 	} {
 		c := condition{Status: Status{Stats: tablestore.Stats{Trouble: lapse}}}
 		chores, _ := new(chore).judge(lapse)

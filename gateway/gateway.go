@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -334,7 +333,9 @@ func (g *Gateway) Close(ctx context.Context) error {
 	return err
 }
 
-func (g *Gateway) warn(format string, args ...any) { g.cfg.Options.Warn(fmt.Sprintf(format, args...)) }
+func (g *Gateway) warn(format string, args ...any) {
+	g.cfg.Options.Warn(g.cfg.Options.Complete.Sprintf(format, args...))
+}
 
 func (g *Gateway) now() time.Time { return g.cfg.Options.Now() }
 

@@ -19,6 +19,7 @@ import (
 	"holdfast/gateway/ipfs/pinning"
 	"holdfast/gateway/ipfs/trustless"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/bitswap"
 	"holdfast/vault/buckets/bucketview"
 )
@@ -49,7 +50,7 @@ func (g *Gateway) IPFS(at *Listener, c IPFS) (Door, error) {
 		return Door{}, err
 	}
 	working := g.revoked.Guard(tokens.Current, func(k accesskeys.Key) {
-		g.warn("the token %s was removed, so it is refused; remove it here too: holdfast ipfs token remove %s", k.Name, k.ID)
+		g.warn("the token %s was removed, so it is refused; remove it here too: %v", k.Name, remedy.Command{"ipfs", "token", "remove", k.ID})
 	})
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	report := func(err error) {

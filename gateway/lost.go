@@ -12,6 +12,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/buckets/commits"
 )
@@ -69,14 +70,15 @@ func withReads(all []commits.Read, more ...commits.Read) []commits.Read {
 }
 
 // afterLoss names the copies before the step that accepts a loss.
-func afterLoss(store situation.Store, accept string) string {
-	plan := situation.WithCopies(append(store.Healing(), situation.GivingUp(accept, nil)), store.Leads())
+func afterLoss(store situation.Store, accept remedy.Remedy) remedy.Plan {
+	accept.Kind, accept.Destroys = situation.GiveUp, true
+	plan := situation.WithCopies(append(store.Healing(), accept), store.Leads())
 	for i, r := range plan {
 		if situation.IsOfCopy(r) {
 			plan[i].Command = r.Command.With("--bucket", "NAME")
 		}
 	}
-	return plan.String()
+	return plan
 }
 
 func isOfObjects(l bucketview.Lost) bool { return l.What == lostObjects }
@@ -86,24 +88,24 @@ func (g *Gateway) checkLost(restarts uint64) {
 	g.saving.Lock()
 	now, met := g.now(), g.met.take()
 	g.lost = slices.DeleteFunc(g.lost, func(l bucketview.Lost) bool { return now.After(l.Until) })
-	add := func(what, subject, next string, reads []commits.Read) {
+	add := func(what, subject string, next remedy.Remedy, reads []commits.Read) {
 		g.lost = append(g.lost, bucketview.Lost{What: what, Until: now.Add(lostStands), Reads: reads, Concern: concern.Concern{
-			Kind: bucketview.GatewayLost, Key: fmt.Sprint(what, "/", now.Unix()), Severity: concern.Critical, Subject: subject, Next: next,
-		}})
+			Kind: bucketview.GatewayLost, Key: fmt.Sprint(what, "/", now.Unix()), Severity: concern.Critical, Subject: subject,
+		}.With(next)})
 	}
 	if restarts > g.lostRestarts {
 		g.lostRestarts = restarts
 		g.lost = slices.DeleteFunc(g.lost, func(l bucketview.Lost) bool { return l.What == lostWrites }) // each loss is told
 		add(lostWrites, "the nodes have lost writes that the gateway had acknowledged",
-			"upload the last hour's objects again, and run holdfast check; this alarm ends after a week", nil)
+			remedy.Stepf("upload the last hour's objects again, and run %v; this alarm ends after a week", remedy.Command{"check"}), nil)
 	}
 	hasGrown := false
 	switch at := slices.IndexFunc(g.lost, isOfObjects); {
 	case len(met) == 0:
 	case at < 0:
-		next := afterLoss(g.situation(), "run holdfast check, and upload the lost objects again")
+		next := afterLoss(g.situation(), remedy.Stepf("run %v, and upload the lost objects again", remedy.Command{"check"}))
 		add(lostObjects, "a client has asked for data that the nodes have lost",
-			next+"; this alarm ends when the gateway can read that data again, or after a week", met)
+			remedy.Stepf("%v; this alarm ends when the gateway can read that data again, or after a week", next), met)
 	case len(g.lost[at].Reads) > 0:
 		before := g.lost[at].Reads
 		g.lost[at].Reads = withReads(before, met...)

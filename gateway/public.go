@@ -9,7 +9,8 @@ import (
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/bg"
 	"holdfast/internal/concern"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/buckets/bucketview"
 )
 
@@ -53,28 +54,25 @@ func (c Config) publicConcerns(buckets []string) (all []concern.Concern) {
 	if len(buckets) == 0 {
 		return nil
 	}
-	vault, where := c.vaultFlag(), ""
-	if c.ReadOnly {
-		vault, where = "", " where the gateway that writes runs"
-	}
+	where := prose.Mark(c.ReadOnly, " where the gateway that writes runs")
 	for _, name := range buckets {
-		next := fmt.Sprintf("if that is meant, give the bucket a public policy; if not, close it%s, "+
-			"which breaks unsigned links to those objects and all other access by a public ACL: holdfast bucket create %s --ignore-public-acls", where, name) + vault
+		next := remedy.Stepf("if that is meant, give the bucket a public policy; if not, close it%s, which breaks unsigned links to those objects and all other access by a public ACL: %v",
+			where, c.forWriter(remedy.Command{"bucket", "create", name, "--ignore-public-acls"}))
 		if c.showsPast() {
-			next = "if that is not meant, serve this past state without --anonymous, which breaks all unsigned links"
+			next = remedy.Stepf("if that is not meant, serve this past state without --anonymous, which breaks all unsigned links")
 		}
 		all = append(all, concern.Concern{
-			Kind: bucketview.GatewayPublic, Key: name, Severity: concern.Note, Next: next,
+			Kind: bucketview.GatewayPublic, Key: name, Severity: concern.Note,
 			Subject: fmt.Sprintf("anyone can list or read some objects of bucket %s without a key, because they or the bucket have a public ACL", name),
-		})
+		}.With(next))
 	}
 	return all
 }
 
-// vaultFlag returns what a printed command needs to name the vault, which is nothing if the machine has only one.
-func (c Config) vaultFlag() string {
+// forWriter makes a command name the vault, if this gateway writes and its machine has several.
+func (c Config) forWriter(line remedy.Command) remedy.Command {
 	if names, err := c.Home.Names(); err == nil && len(names) <= 1 {
-		return ""
+		return line
 	}
-	return " --vault " + shell.Quote(c.Name)
+	return line.WithIf(!c.ReadOnly, "--vault", c.Name)
 }

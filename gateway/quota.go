@@ -14,6 +14,7 @@ import (
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/buckets/bucketview"
 )
 
@@ -104,9 +105,8 @@ func (r *refusals) concerns(v table.View, now time.Time) (all []concern.Concern,
 		all = append(all, concern.Concern{
 			Kind: bucketview.GatewayQuota, Key: name, Severity: concern.Warning,
 			Subject: fmt.Sprintf("uploads to bucket %s were refused, because they did not fit its quota of %s", name, prose.FormatSize(q.Limit)),
-			Next: fmt.Sprintf("see what takes the space with holdfast bucket du %s; "+
-				"delete until a tenth is free, or allow more with holdfast bucket quota %[1]s SIZE", name),
-		})
+		}.With(remedy.Stepf("see what takes the space with %v", remedy.Command{"bucket", "du", name}),
+			remedy.Stepf("delete until a tenth is free, or allow more with %v", remedy.Command{"bucket", "quota", name, "SIZE"})))
 	}
 	return all, nil
 }

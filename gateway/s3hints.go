@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"holdfast/gateway/s3"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 )
 
 // mostHints limits the hints of one start, so that clients cannot fill the log.
@@ -44,11 +46,8 @@ func (h *hints) explain(r s3.Record) {
 }
 
 func (c Config) allowACLs(bucket string) string {
-	command := "holdfast bucket create " + bucket + " --allow-public-acls"
-	if c.ReadOnly {
-		return "run this where the gateway that writes runs: " + command
-	}
-	return "run: " + command + c.vaultFlag()
+	command := c.forWriter(remedy.Command{"bucket", "create", bucket, "--allow-public-acls"})
+	return fmt.Sprintf("run%s: %v", prose.Mark(c.ReadOnly, " this where the gateway that writes runs"), command)
 }
 
 func (h *hints) isFirst(topic, bucket string) bool {

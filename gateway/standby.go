@@ -16,6 +16,7 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/buckets/bucketview"
 )
@@ -72,9 +73,8 @@ func (g *Gateway) checkChanges(changes []tablestore.Change) {
 				Kind: bucketview.GatewayChanged, Key: key, Severity: concern.Note,
 				Subject: fmt.Sprintf("the gateway on %s has taken over the buckets at %s, because the one on %s was gone without a clean stop",
 					c.To, typed.FormatTime(c.Time), c.From),
-				Next: "find out why, and see that both gateways run; if the new writer is not yours, " +
-					"revoke the pair: holdfast vault device revoke DEVICE --phrase-file KIT",
-			})
+			}.With(remedy.Stepf("find out why, and see that both gateways run"),
+				remedy.Stepf("revoke the pair: %v", remedy.Command{"vault", "device", "revoke", "DEVICE", "--phrase-file", "KIT"}).When("if the new writer is not yours")))
 		}
 	}
 	g.report(bucketview.GatewayChanged, slices.DeleteFunc(all, func(c concern.Concern) bool {
@@ -100,8 +100,7 @@ func (g *Gateway) checkKeys(s Status, past *spells) {
 	one := concern.Concern{
 		Kind: bucketview.GatewayKeys, Severity: concern.Warning,
 		Subject: "the gateways of the pair have different access keys, so a takeover changes what clients may do",
-		Next:    "give both machines the newest key file; holdfast s3 key list shows the keys of each",
-	}
+	}.With(remedy.Stepf("give both machines the newest key file; %v shows the keys of each", remedy.Command{"s3", "key", "list"}))
 	none := len(past.keys.All()) == 0
 	if none {
 		one.Subject = "this gateway of the pair has no access keys, or cannot read them, so it refuses every client when it writes"

@@ -11,6 +11,7 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/gateway/bucketaccess"
 	"holdfast/gateway/bucketvault"
+	"holdfast/internal/remedy"
 )
 
 // A takeover at a named time rewinds all buckets. This file holds it to the rule of every rewind.
@@ -62,8 +63,7 @@ func (c Config) closeAgain(ctx context.Context, s *bucketvault.Store, former tab
 			c.Options.Warn(text)
 		}
 		if closed.LimitsAccess() {
-			reopen := fmt.Sprintf("holdfast bucket rewind %s --to %s --reopen", b.Name, c.At.Local().Format(time.RFC3339))
-			reopen += c.vaultFlag()
+			reopen := c.forWriter(remedy.Command{"bucket", "rewind", b.Name, "--to", c.At.Local().Format(time.RFC3339), "--reopen"})
 			c.Options.Warn(fmt.Sprintf("bucket %s is less open than at that time, since a takeover opens nothing. "+
 				"--reopen also opens what you have closed on purpose: %s. Only if you want all of that: %s",
 				b.Name, strings.Join(closed.Openings(), "; "), reopen))

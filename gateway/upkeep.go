@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/denial"
 	"holdfast/vault/buckets/bucketview"
@@ -45,7 +46,7 @@ func (c *chore) judge(err error) (all []concern.Concern, decided bool) {
 		return nil, false
 	}
 	cause := causeIn(c.store.Alone, failure.Text(err), err)
-	return []concern.Concern{{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + cause, Next: nextFor(c.store, err)}}, true
+	return []concern.Concern{concern.Concern{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + cause}.With(nextFor(c.store, err))}, true
 }
 
 // attempted reports how an attempt at a chore has ended.
@@ -78,10 +79,16 @@ func (g *Gateway) situation() situation.Store {
 }
 
 const (
-	retried    = "; the gateway then tries again by itself"
-	startNodes = "have the nodes started that holdfast status names"
-	mendDisks  = "follow what holdfast status advises about the store's disks"
+	retried = "; the gateway then tries again by itself"
 )
+
+func startNodes() remedy.Remedy {
+	return remedy.Stepf("have the nodes started that %v names", remedy.Command{"status"})
+}
+
+func mendDisks() remedy.Remedy {
+	return remedy.Stepf("follow what %v advises about the store's disks", remedy.Command{"status"})
+}
 
 func isFull(err error) bool {
 	return errors.Is(err, table.ErrFull) || errkind.Of(err) == errkind.Full
@@ -97,34 +104,34 @@ func causeIn(ownStore bool, cause string, err error) string {
 }
 
 // nextFor says what ends a failure of the gateway's own work. Err may be nil.
-func nextFor(store situation.Store, err error) string {
+func nextFor(store situation.Store, err error) remedy.Remedy {
 	var lapse *failure.LapseError
 	switch kind := errkind.Of(err); {
 	case errors.As(err, &lapse) && errors.Is(err, ledger.ErrRevoked):
-		return lapse.Next + "; after joining, start the gateway once with --take-over"
+		return remedy.Stepf("%v; after joining, start the gateway once with --take-over", lapse.Next)
 	case lapse != nil:
-		return lapse.Next + retried
+		return remedy.Stepf("%v%s", lapse.Next, retried)
 	case errors.Is(err, tablestore.ErrWaits):
-		return "end the other holdfast command that writes to this vault, or let it finish"
+		return remedy.Stepf("end the other holdfast command that writes to this vault, or let it finish")
 	case isFull(err) && store.HasBrokenDisk():
-		return mendDisks + retried
+		return remedy.Stepf("%v%s", mendDisks(), retried)
 	case isFull(err) && store.Alone:
-		return store.MakeRoom().String() + retried
+		return remedy.Stepf("%v%s", store.MakeRoom(), retried)
 	case isFull(err):
-		return situation.LargerOffer(askForSpace, askForMore).String() + retried
+		return remedy.Stepf("%v%s", situation.LargerOffer(askForSpace, askForMore), retried)
 	case errors.Is(err, table.ErrLost), kind == errkind.Lost:
-		return afterLoss(store, "run holdfast check, and delete or upload again the objects that are lost") + retried
+		return remedy.Stepf("%v%s", afterLoss(store, remedy.Stepf("run %v, and delete or upload again the objects that are lost", remedy.Command{"check"})), retried)
 	case kind == errkind.NoRight:
-		return "enrol the gateway anew with holdfast vault join --name NEW --rights gateway --phrase-file KIT, " +
-			"and start it with --vault NEW --take-over"
+		return remedy.Stepf("enrol the gateway anew with %v, and start it with --vault NEW --take-over",
+			remedy.Command{"vault", "join", "--name", "NEW", "--rights", "gateway", "--phrase-file", "KIT"})
 	case err != nil && mayPass(err) && store.Alone:
-		return mendDisks + retried
+		return remedy.Stepf("%v%s", mendDisks(), retried)
 	case denial.In(err) && mayPass(err):
-		return "follow what holdfast status advises about the nodes that refuse" + retried
+		return remedy.Stepf("follow what %v advises about the nodes that refuse%s", remedy.Command{"status"}, retried)
 	case err != nil && mayPass(err):
-		return startNodes + retried
+		return remedy.Stepf("%v%s", startNodes(), retried)
 	}
-	return "follow what holdfast doctor and holdfast status advise, and restart the gateway"
+	return remedy.Stepf("follow what %v and %v advise, and restart the gateway", remedy.Command{"doctor"}, remedy.Command{"status"})
 }
 
 // brief fits a cause into an alarm.
@@ -141,7 +148,7 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 	keeper.Eager = g.cfg.Churn
 	keeper.Run(ctx, func(r bucketpast.Report, err error) {
 		if n := r.Compacted.Unreadable; n > 0 {
-			g.warn("compaction has passed over blocks of data that it cannot read, %d in all; holdfast check names the objects that are lost", n)
+			g.warn("compaction has passed over blocks of data that it cannot read, %d in all; %v names the objects that are lost", n, remedy.Command{"check"})
 		}
 		if err != nil {
 			g.meters.upkeepFailures.Inc()

@@ -3,6 +3,7 @@ package health
 import (
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/buckets/bucketview"
 )
 
@@ -76,17 +77,19 @@ func (f Facts) bucketsInOwnWords(c concern.Concern) concern.Concern {
 		c.Subject = "the newest writes to the buckets are at risk: " + f.Store.Cause()
 		return c.With(f.Store.Next()...)
 	case alarm == bucketview.Unchecked:
-		c.Next = hintSeeDisks
+		c = c.With(hintSeeDisks())
 	default:
 		c.Subject = "the newest writes to the buckets are not on enough disks"
 		if b := f.Status.Buckets; b.Running || !b.Restartable {
-			c.Next = hintSeeDisks
+			c = c.With(hintSeeDisks())
 		}
 	}
 	return c
 }
 
-const hintSeeDisks = "to see the disks: holdfast store list"
+func hintSeeDisks() remedy.Remedy {
+	return remedy.Stepf("to see the disks: %v", remedy.Command{"store", "list"})
+}
 
 // either chooses between the words for a network and those for a lone owner.
 func (f Facts) either(network, disks string) string {

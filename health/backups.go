@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 	"holdfast/vault/jobs"
@@ -34,7 +35,7 @@ func (f Facts) byDevice(kind concern.Kind, troubled func(catalog.Source) bool) (
 			continue
 		}
 		if count[src.Device]++; count[src.Device] == 1 {
-			all = append(all, warning(kind, src.Device, SourceText(src, f.Status.Asked), "run that backup by hand and check its output"))
+			all = append(all, warning(kind, src.Device, SourceText(src, f.Status.Asked), remedy.Stepf("run that backup by hand and check its output")))
 		}
 	}
 	for i, c := range all {

@@ -114,7 +114,7 @@ func (b Behind) ofEviction(now time.Time) concern.Concern {
 	}
 	cancel := remedy.Remedy{Text: "ask " + prose.Some(names) + " to run", Command: remedy.Command{"node", "evict", b.Vault.String(), "--cancel"}}
 	key := b.Name + "/" + strings.Join(names, ",") + prose.Mark(first.Over, "/over") // each further notice is told at once
-	c := warning(OldVaultEviction, key, subject, "").With(append(remedy.Plan{cancel}, b.waysToSave()...)...)
+	c := warning(OldVaultEviction, key, subject, append(remedy.Plan{cancel}, b.waysToSave()...)...)
 	if first.At.Sub(now) < urgentWithin {
 		c.Severity = concern.Critical
 	}
@@ -129,9 +129,9 @@ func (b Behind) ofMargin() concern.Concern {
 	if b.DataGoneAfter > 0 {
 		plan = append(plan, b.waysToSave()...)
 	}
-	plan = append(plan, remedy.Remedy{Text: "{command} shows the details", Command: remedy.Command{"status", "--vault", b.Name}})
+	plan = append(plan, remedy.Remedy{Text: remedy.Here + " shows the details", Command: remedy.Command{"status", "--vault", b.Name}})
 	key := fmt.Sprint(b.Name, "/", b.DataGoneAfter) // each further loss is told, after its own wait
-	c := warning(OldVaultMargin, key, b.title()+", has lost margin since the move: "+b.marginText(), "").With(plan...)
+	c := warning(OldVaultMargin, key, b.title()+", has lost margin since the move: "+b.marginText(), plan...)
 	c.Wait = concern.Patience
 	return c
 }

@@ -16,7 +16,9 @@ const (
 )
 
 // HintNewestKey is the step on a machine that has missed a change of the vault's key.
-const HintNewestKey = "check on a device that has the vault's newest key, or recover the vault here again: holdfast recover --name NAME --phrase-file FILE"
+func HintNewestKey() remedy.Remedy {
+	return remedy.Stepf("check on a device that has the vault's newest key, or recover the vault here again: %v", remedy.Command{"recover", "--name", "NAME", "--phrase-file", "FILE"})
+}
 
 func (f Facts) ofBuckets() []concern.Concern {
 	c, ok := OfBuckets(f.Status.Buckets)
@@ -30,11 +32,11 @@ func (f Facts) ofBuckets() []concern.Concern {
 
 // OfBuckets words the alarm of the buckets, if they have one.
 func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
-	c = critical(BucketsAlarm, "", "", "").With(Facts{}.planFor(status.Step{Kind: status.StepStartGateway})...)
+	c = critical(BucketsAlarm, "", "", Facts{}.PlanFor(status.Step{Kind: status.StepStartGateway})...)
 	switch b.Alarm() {
 	case bucketview.Unusable:
 		c.Subject = "the buckets cannot be read: their newest commit was deleted, or is damaged"
-		c.Next = "holdfast trash list shows whether it can be brought back"
+		c = c.With(remedy.Stepf("%v shows whether it can be brought back", remedy.Command{"trash", "list"}))
 	case bucketview.Unchecked:
 		c.Subject, c.Next = "cannot check the buckets: "+failure.Shorten(prose.Gist(failure.Text(b.Err)), 200), hintRetry
 	case bucketview.Thin:

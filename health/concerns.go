@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 )
 
 // Concerns lists all that needs a person, the most severe first, and then the notes.
@@ -24,16 +25,16 @@ func Has(all []concern.Concern, kinds ...concern.Kind) bool {
 	return slices.ContainsFunc(all, func(c concern.Concern) bool { return slices.Contains(kinds, c.Kind) })
 }
 
-func critical(kind concern.Kind, key, subject, next string) concern.Concern {
-	return concern.Concern{Kind: kind, Key: key, Severity: concern.Critical, Subject: subject, Next: next}
+func critical(kind concern.Kind, key, subject string, next ...remedy.Remedy) concern.Concern {
+	return concern.Concern{Kind: kind, Key: key, Severity: concern.Critical, Subject: subject}.With(next...)
 }
 
-func warning(kind concern.Kind, key, subject, next string) concern.Concern {
-	return concern.Concern{Kind: kind, Key: key, Severity: concern.Warning, Subject: subject, Next: next}
+func warning(kind concern.Kind, key, subject string, next ...remedy.Remedy) concern.Concern {
+	return concern.Concern{Kind: kind, Key: key, Severity: concern.Warning, Subject: subject}.With(next...)
 }
 
-func note(kind concern.Kind, subject, next string) concern.Concern {
-	return concern.Concern{Kind: kind, Severity: concern.Note, Subject: subject, Next: next}
+func note(kind concern.Kind, subject string, next ...remedy.Remedy) concern.Concern {
+	return concern.Concern{Kind: kind, Severity: concern.Note, Subject: subject}.With(next...)
 }
 
 // waitIf returns how long a route is spared a concern that an absence may explain.

@@ -12,30 +12,31 @@ import (
 
 // allDeleted words the verdict of a vault whose snapshots were all deleted. Afresh is the step if none can come back.
 func (f Facts) allDeleted(afresh remedy.Plan) concern.Concern {
-	c, last := critical(AllDeleted, "", notSafe+"every snapshot was deleted", "").With(afresh...), f.Status.Deleted[0]
+	c, last := critical(AllDeleted, "", notSafe+"every snapshot was deleted", afresh...), f.Status.Deleted[0]
 	switch {
 	case !f.Status.InTrash():
-		c.Subject += ", and none can be brought back: " + WhoDeleted(f.Status.Deleted)
+		c.Subject += ", and none can be brought back: " + WhoDeleted(f.Status.Deleted).String()
 	case last.Unknown:
 		c.Subject += "; too few " + f.either("operators", "disks") + " answered to say whether they can be brought back"
-		c.Next = "holdfast trash list"
+		c = c.With(remedy.Command{"trash", "list"}.Step())
 	default:
-		c.Next = fmt.Sprintf("until %s this brings back %s: holdfast trash undo %.8s",
-			typed.FormatTime(last.Until), prose.Plural(last.Snapshots, "snapshot"), last.Request.Hex())
-		c.Next += prose.Mark(len(f.Status.Deleted) > 1, "; for the others: holdfast trash list")
+		undo := remedy.Stepf("until %s this brings back %s: %v", typed.FormatTime(last.Until), prose.Plural(last.Snapshots, "snapshot"),
+			remedy.Command{"trash", "undo", fmt.Sprintf("%.8s", last.Request.Hex())})
+		others := remedy.Stepf("for the others: %v", remedy.Command{"trash", "list"})
+		c = c.With(undo, others.OnlyIf(len(f.Status.Deleted) > 1))
 	}
 	return c
 }
 
 // WhoDeleted says when and by which request the last snapshots were deleted.
-func WhoDeleted(all []requests.Deletion) string {
+func WhoDeleted(all []requests.Deletion) remedy.Remedy {
 	last := all[0]
-	text := fmt.Sprintf("%s by request %.8s", prose.Plural(last.Snapshots, "snapshot"), last.Request.Hex())
+	text := remedy.Stepf("%s by request %.8s", prose.Plural(last.Snapshots, "snapshot"), last.Request.Hex())
 	if !last.At.IsZero() {
-		text += " at " + typed.FormatTime(last.At)
+		text = remedy.Stepf("%v at %s", text, typed.FormatTime(last.At))
 	}
 	if len(all) > 1 {
-		text += ", others earlier; holdfast release list shows them all"
+		text = remedy.Stepf("%v, others earlier; %v shows them all", text, remedy.Command{"release", "list"})
 	}
 	return text
 }

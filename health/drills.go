@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/drillbook"
 )
@@ -25,10 +26,10 @@ func OfDrill(e drillbook.Entry, now time.Time) concern.Concern {
 	if e.Result.Failed() {
 		flags := prose.Mark(e.Kind.Scope != 0, ", with the same sources or the same --offsite,") // the record does not say which
 		return critical(DrillFailed, DrillKey(e), DrillText(e, now),
-			"run the same holdfast drill on that device"+flags+" to see why; the alarm ends when it passes")
+			remedy.Stepf("run the same %v on that device%s to see why; the alarm ends when it passes", remedy.Command{"drill"}, flags))
 	}
 	return critical(DrillOverdue, DrillKey(e), DrillText(e, now),
-		"check that device's timer, or end the schedule there with holdfast drill remove")
+		remedy.Stepf("check that device's timer, or end the schedule there with %v", remedy.Command{"drill", "remove"}))
 }
 
 // DrillKey names a device's drill of one kind.

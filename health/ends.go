@@ -16,7 +16,7 @@ import (
 
 func (f Facts) ofEnds() (all []concern.Concern) {
 	for _, n := range NoticesOf(f.Ends) {
-		c := warning(RunsOut, string(n[0].Kind)+prose.Mark(n[0].Over, "/over"), n.Text(), "").With(n.remedy(f.Charter))
+		c := warning(RunsOut, string(n[0].Kind)+prose.Mark(n[0].Over, "/over"), n.Text(), n.Next(f.Charter))
 		switch n[0].Kind {
 		case holders.EndDeparture:
 			c.Kind = OperatorLeaving
@@ -41,7 +41,7 @@ func (f Facts) PlanForEnds(s status.Step) remedy.Plan {
 		isOnlyAboutThem := asksOperators && len(s.Names) > 0 && len(s.Servers) == 0 && !slices.ContainsFunc(s.Names, stays)
 		explainsNames, explainsRoom := hasEnded && isOnlyAboutThem, hasEvicted && s.Kind == status.StepMoreSpace
 		if explainsNames || explainsRoom {
-			return remedy.Plan{n.remedy(f.Charter)}
+			return remedy.Plan{n.Next(f.Charter)}
 		}
 	}
 	return nil
@@ -95,23 +95,21 @@ func (n EndNotice) Text() string {
 }
 
 // Next is the one command that renews.
-func (n EndNotice) Next(ch ledger.Charter) string { return n.remedy(ch).String() }
-
-func (n EndNotice) remedy(ch ledger.Charter) remedy.Remedy {
+func (n EndNotice) Next(ch ledger.Charter) remedy.Remedy {
 	if n[0].Kind == holders.EndDeparture {
 		return departureNext(n[0], ch)
 	}
-	return remedy.Remedy{Text: n.renewal(ch)}
+	return n.renewal(ch)
 }
 
-func (n EndNotice) renewal(ch ledger.Charter) string {
+func (n EndNotice) renewal(ch ledger.Charter) remedy.Remedy {
 	switch {
 	case n[0].Kind == holders.EndEviction:
 		return evictionNext(n[0], ch)
 	case n[0].Kind == holders.EndCertificate:
-		return "the operator renews it while the node runs: holdfast operator certify --key FILE --dir DIR"
+		return remedy.Stepf("the operator renews it while the node runs: %v", remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"})
 	case n[0].Kind == holders.EndAllowance:
-		return fmt.Sprintf("the operator runs: holdfast node allow %s --quota SIZE --until 1y --dir DIR", ch.ID())
+		return remedy.Stepf("the operator runs: %v", remedy.Command{"node", "allow", ch.ID().String(), "--quota", "SIZE", "--until", "1y", "--dir", "DIR"})
 	case len(n) > 1:
 		return failure.HintRenewDevice("DEVICE")
 	}
@@ -119,4 +117,4 @@ func (n EndNotice) renewal(ch ledger.Charter) string {
 }
 
 // Line is the text with its next step.
-func (n EndNotice) Line(ch ledger.Charter) string { return n.Text() + "; " + n.Next(ch) }
+func (n EndNotice) Line(ch ledger.Charter) remedy.Remedy { return n.Next(ch).After(n.Text() + "; ") }

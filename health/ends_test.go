@@ -35,7 +35,7 @@ func TestTheStepFitsWhyAnOperatorIsMissing(t *testing.T) {
 		"evicted":          {[]holders.End{evicted}, status.Step{Kind: status.StepMoreSpace}, "ask the operator at once"},
 		"full, on notice":  {[]holders.End{notice}, status.Step{Kind: status.StepMoreSpace}, "ask the operators for more space"},
 	} {
-		if got := (health.Facts{Charter: ch, Ends: c.ends}).StepText(c.step); !strings.HasPrefix(got, c.want) {
+		if got := (health.Facts{Charter: ch, Ends: c.ends}).PlanFor(c.step); !strings.HasPrefix(got.String(), c.want) {
 			t.Errorf("%s: %q does not begin with %q", name, got, c.want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
 )
@@ -20,17 +21,18 @@ func evictionText(names []string, first holders.End) string {
 	return fmt.Sprintf("%s given notice that this vault seems abandoned: its data there may be erased from %s", who, day)
 }
 
-func evictionNext(first holders.End, ch ledger.Charter) string {
-	cancel := fmt.Sprintf("holdfast node evict %s --cancel", ch.ID())
+func evictionNext(first holders.End, ch ledger.Charter) remedy.Remedy {
+	cancel := remedy.Command{"node", "evict", ch.ID().String(), "--cancel"}.Step()
 	if !first.Over && !first.NoQuorum {
-		return "any new backup or commit cancels the notice; if none can be made, ask the operator to run: " + cancel
+		return remedy.Stepf("any new backup or commit cancels the notice; if none can be made, ask the operator to run: %v", cancel)
 	}
 	if first.NoQuorum {
-		return "ask the operator at once to run: " + cancel
+		return remedy.Stepf("ask the operator at once to run: %v", cancel)
 	}
-	change := "--remove-operator " + first.Key.String()
+	change := []string{"--remove-operator", first.Key.String()}
 	if _, hasSeat := ch.Member(first.Key); hasSeat {
-		change = "--replace " + first.Key.String() + "=NEW " + change
+		change = append([]string{"--replace", first.Key.String() + "=NEW"}, change...)
 	}
-	return "ask the operator at once to run: " + cancel + "; if the operator refuses, the owner runs: holdfast vault change " + change + " --phrase-file KIT"
+	return remedy.Stepf("ask the operator at once to run: %v; if the operator refuses, the owner runs: %v",
+		cancel, remedy.Command{"vault", "change"}.With(change...).With("--phrase-file", "KIT"))
 }

@@ -36,7 +36,7 @@ type Facts struct {
 	Store    situation.Store // has folders if this machine's store has seats in the vault
 	Now      time.Time       // by the members' clocks, where they were asked
 
-	WatchFlags string // with which holdfast watch reaches the vault, each after a space
+	WatchFlags []string // with which holdfast watch reaches the vault
 
 	Cases  []requests.Case
 	Events []news.News // all that has happened

@@ -15,7 +15,7 @@ const AwaitOperators remedy.Kind = "await_operators"
 
 // byOperators says what the members do, and where to see how far they are.
 func byOperators(text string) remedy.Remedy {
-	return remedy.Remedy{Kind: AwaitOperators, Text: text + "; {command} shows who is there, and who waits for admission", Command: remedy.Command{"network", "status"}}
+	return remedy.Remedy{Kind: AwaitOperators, Text: text + "; " + remedy.Here + " shows who is there, and who waits for admission", Command: remedy.Command{"network", "status"}}
 }
 
 // planWhileFollowing returns nil for a step that is the same in every vault.

@@ -82,8 +82,8 @@ func TestAlarmOfALockedBucketAdvisesNoWholeRewind(t *testing.T) {
 func TestASecondMachineOfALoneOwnerAsksNoOperators(t *testing.T) {
 	f := health.Facts{Store: situation.Store{Elsewhere: true}}
 	for _, kind := range []status.StepKind{status.StepMakeRoom, status.StepMoreSpace, status.StepAskOperators} {
-		text := f.StepText(status.Step{Kind: kind, Names: []string{"seat-3"}})
-		if situation.SpeaksOfNetwork(text) || !strings.Contains(text, "on the store's machine") {
+		text := f.PlanFor(status.Step{Kind: kind, Names: []string{"seat-3"}})
+		if situation.SpeaksOfNetwork(text.String()) || !strings.Contains(text.String(), "on the store's machine") {
 			t.Errorf("%s: %s", kind, text)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
 )
@@ -29,15 +29,15 @@ func (f Facts) ofKeepRules() (all []concern.Concern) {
 		if len(s.Stranded) == 0 {
 			continue
 		}
-		next := "holdfast forget"
+		forget := remedy.Command{"forget"}
 		for _, id := range s.Stranded[:min(len(s.Stranded), most)] {
-			next += fmt.Sprintf(" %.8s", id)
+			forget = forget.With(fmt.Sprintf("%.8s", id))
 		}
 		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or %s",
 			s.Name, prose.Plural(len(s.Stranded), "snapshot"), f.either("operators", "disks"))
-		next += " --apply --phrase-file KIT; the job's next run then ends this alarm"
+		next := remedy.Stepf("%v; the job's next run then ends this alarm", forget.With("--apply", "--phrase-file", "KIT"))
 		if s.Reconfigured {
-			next = "the job's settings have changed since, so first let its present rules decide: holdfast run " + s.Name
+			next = remedy.Stepf("the job's settings have changed since, so first let its present rules decide: %v", remedy.Command{"run", s.Name})
 		}
 		all = append(all, warning(KeepRulesStuck, s.Name, subject, next))
 	}
@@ -67,18 +67,18 @@ func IsRemoved(s jobs.State) bool {
 }
 
 // JobNext says what ends a job's alarm.
-func JobNext(s jobs.State) string {
+func JobNext(s jobs.State) remedy.Remedy {
 	if s.Unread != nil {
-		return "repair that file, or start anew with holdfast schedule remove " + s.Name + " and holdfast schedule install"
+		return remedy.Stepf("repair that file, or start anew with %v and %v", remedy.Command{"schedule", "remove", s.Name}, remedy.Command{"schedule", "install"})
 	}
 	if IsRemoved(s) {
-		return "the job is no longer in " + s.File + ", so end it: holdfast schedule remove " + s.Name
+		return remedy.Stepf("the job is no longer in %s, so end it: %v", s.File, remedy.Command{"schedule", "remove", s.Name})
 	}
-	run := "holdfast run " + s.Name + " --config " + shell.Quote(s.File)
+	run := remedy.Command{"run", s.Name, "--config", s.File}
 	if len(s.DueHooks) > 0 {
-		return run + " --finish && " + run
+		return remedy.Stepf("%v && %v", run.With("--finish"), run)
 	}
-	return run
+	return run.Step()
 }
 
 // JobText says in one sentence how a job's last run ended, and when the next one is due.

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/recovery/keptkit"
 )
 
@@ -15,7 +16,7 @@ func (f Facts) ofKitAddresses() []concern.Concern {
 	}
 	all := OfEntrances(f.Entrances)
 	if len(all) > 0 && f.Charter.Follows() { // its owner may not have had the kit at hand for years
-		all[0].Next = "write these on it: " + strings.Join(f.Entrances.Better, " ") + "; then run: holdfast vault paper --noted"
+		all[0] = all[0].With(remedy.Stepf("write these on it: %s; then run: %v", strings.Join(f.Entrances.Better, " "), remedy.Command{"vault", "paper", "--noted"}))
 	}
 	return all
 }
@@ -30,7 +31,7 @@ func OfEntrances(e keptkit.Entrances) []concern.Concern {
 		subject = "the addresses in the paper kit lead to only " + prose.Plural(n, "node")
 		brief = "the paper kit leads to only " + prose.Plural(n, "node")
 	}
-	c := note(KitOutdated, subject, "print a new one: holdfast vault paper --phrase-file KIT --page FILE")
+	c := note(KitOutdated, subject, remedy.Stepf("print a new one: %v", remedy.Command{"vault", "paper", "--phrase-file", "KIT", "--page", "FILE"}))
 	c.Brief = brief
 	return []concern.Concern{c}
 }

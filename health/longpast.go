@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
@@ -29,7 +30,7 @@ func longPastOff(_ context.Context, s *vault.Session) ([]concern.Concern, error)
 	}
 	window := max(t.Retention, time.Duration(t.Expiry.After)*time.Second)
 	subject := "what one key deletes unnoticed can be gone for good after " + prose.FormatSpan(window)
-	next := "holdfast vault change " + prose.Mark(!s.Replica.Charter().Upgraded(), "--upgrade ") + "--long-past --phrase-file KIT"
+	next := remedy.Command{"vault", "change"}.WithIf(!s.Replica.Charter().Upgraded(), "--upgrade").With("--long-past", "--phrase-file", "KIT").Step()
 	return []concern.Concern{note(LongPastOff, subject, next)}, nil
 }
 
@@ -63,7 +64,7 @@ func overdueBackups(ctx context.Context, s *vault.Session, survey *longpast.Surv
 	}
 	for _, name := range slices.Sorted(maps.Keys(devices)) {
 		all = append(all, warning(LongPastOverdue, name, "machine "+name+" has not held this month's first snapshot for the long past",
-			"update holdfast on that machine, and back up again"))
+			remedy.Stepf("update holdfast on that machine, and back up again")))
 	}
 	return all, nil
 }
@@ -82,5 +83,5 @@ func (f *Facts) overdueBuckets(ctx context.Context, survey *longpast.Survey) ([]
 		return nil, err
 	}
 	subject := "the gateway on " + b.Writer + " has not held this month's first state for the long past"
-	return []concern.Concern{warning(LongPastOverdue, "/buckets", subject, "update holdfast on that machine, and restart the gateway")}, nil
+	return []concern.Concern{warning(LongPastOverdue, "/buckets", subject, remedy.Stepf("update holdfast on that machine, and restart the gateway"))}, nil
 }

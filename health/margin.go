@@ -42,32 +42,32 @@ func (f Facts) ofMargin() []concern.Concern {
 }
 
 // NextForGuardian is the step of a person who cannot change the vault.
-func NextForGuardian(r margin.Report) string {
-	tell := "tell the vault's owner to run " + r.Mend.Command()
+func NextForGuardian(r margin.Report) remedy.Remedy {
+	tell := remedy.Stepf("tell the vault's owner to run %v", r.Mend.Command())
 	if r.Mend == margin.Admit {
-		return "ask the operators to bring the missing node back, or to admit another; holdfast network status shows them what is missing"
+		return remedy.Stepf("ask the operators to bring the missing node back, or to admit another; %v shows them what is missing", remedy.Command{"network", "status"})
 	}
 	if r.LacksQuorum() {
-		return "have the nodes that are down started again; only if they are gone for good, " + tell
+		return remedy.Stepf("have the nodes that are down started again; only if they are gone for good, %v", tell)
 	}
 	return tell
 }
 
 func (f Facts) nextForMargin() remedy.Plan {
 	if len(f.Status.Voters.Lost) > 0 {
-		plan := f.planFor(f.Status.NextForVotes(f.Standing)).Ordered()
+		plan := f.PlanFor(f.Status.NextForVotes(f.Standing)).Ordered()
 		plan[0] = plan[0].After("the owner runs: ")
 		return plan
 	}
 	if gone := f.goneOperators(); len(gone) > 0 {
-		return f.planFor(f.Status.BringBackOrReplace(gone))
+		return f.PlanFor(f.Status.BringBackOrReplace(gone))
 	}
 	for _, n := range NoticesOf(f.Ends) {
 		if n[0].Kind == holders.EndDeparture || n[0].Kind == holders.EndEviction {
-			return remedy.Plan{n.remedy(f.Charter)}
+			return remedy.Plan{n.Next(f.Charter)}
 		}
 	}
-	return remedy.Plan{{Text: HintVerbose}}
+	return remedy.Plan{HintVerbose().Step()}
 }
 
 // goneOperators names the operators with a server that has been down for longer than the grace.
@@ -127,18 +127,17 @@ func ofReadiness(r charters.Readiness, ch ledger.Charter, closed bool, pending h
 	subject := spent + "the next one needs the guardians, and then waits for " + wait
 	switch {
 	case r == charters.NeedsFirstGuardians && pending.Appoints != nil:
-		return note(ReplacementsSpent, spent+"the requested guardians end that", "it is due "+dueText(pending)+": "+newstext.Complete(pending.Request))
+		return note(ReplacementsSpent, spent+"the requested guardians end that", remedy.Stepf("it is due %s: %v", dueText(pending), newstext.Complete(pending.Request)))
 	case r == charters.NeedsFirstGuardians:
 		return note(ReplacementsSpent, spent+"this vault would refuse to replace another operator",
-			"keep every server's keys saved, since a server that is rebuilt from them needs no replacement; to allow another, which takes "+wait+
-				", the owner invites two or more guardians with holdfast guardian invite NAME, and then runs: "+HintAppoint)
+			remedy.Stepf("keep every server's keys saved, since a server that is rebuilt from them needs no replacement; to allow another, which takes %s, the owner invites two or more guardians with %v, and then runs: %v",
+				wait, remedy.Command{"guardian", "invite", "NAME"}, HintAppoint()))
 	case r == charters.NeedsSpare && closed:
-		return note(ReplacementsSpent, subject, "").With(remedy.Remedy{
+		return note(ReplacementsSpent, subject, remedy.Remedy{
 			Kind: InviteSpare, Text: "to have that wait now, have a spare operator invited, then the owner runs", Command: FollowNetwork(),
 		})
 	case r == charters.NeedsSpare:
-		return note(ReplacementsSpent, subject, "to have that wait now, find a spare operator, then the owner runs: "+
-			situation.ChangeVault("--admit", "NEW").String())
+		return note(ReplacementsSpent, subject, remedy.Stepf("to have that wait now, find a spare operator, then the owner runs: %v", situation.ChangeVault("--admit", "NEW")))
 	}
-	return note(ReplacementsSpent, subject, "have each guardian check their key: holdfast guardian confirm")
+	return note(ReplacementsSpent, subject, remedy.Stepf("have each guardian check their key: %v", remedy.Command{"guardian", "confirm"}))
 }

@@ -2,7 +2,6 @@ package health
 
 import (
 	"slices"
-	"strings"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
@@ -64,15 +63,16 @@ func survivingCopy(s *vault.Session, all []holdings.Copy) *holdings.Copy {
 func (f Facts) ofMoves() (all []concern.Concern) {
 	if f.Moves.Filling != "" {
 		c := note(MoveUnfinished, "a move is unfinished; while this vault takes no backups, jobs write to "+f.Moves.Filling+", so a recovery needs both kits",
-			"finish it, unless it is running: "+HintMove)
+			remedy.Stepf("finish it, unless it is running: %v", HintMove()))
 		c.Key = f.Moves.Filling
 		all = append(all, c)
 	}
 	for _, name := range f.Moves.Old {
 		c := note(OldVault, "the old vault "+name+" still takes space, here or at friends, until you end it",
-			"holdfast status --vault "+name+" says how")
+			remedy.Stepf("%v says how", remedy.Command{"status", "--vault", name}))
 		if i := slices.IndexFunc(f.Behind, func(b Behind) bool { return b.Name == name }); i >= 0 {
-			c.Subject, c.Next = f.Behind[i].noteText(), "keep the old kit; "+c.Next+" to go on"
+			c.Subject = f.Behind[i].noteText()
+			c = c.With(remedy.Stepf("keep the old kit; %v to go on", c.Plan()))
 		}
 		c.Key = name
 		all = append(all, c)
@@ -80,36 +80,30 @@ func (f Facts) ofMoves() (all []concern.Concern) {
 	if f.Moves.Folder == "" {
 		return all
 	}
-	c := note(MovedOut, "a move has replaced this vault, which still takes space", f.endingText())
+	c := note(MovedOut, "a move has replaced this vault, which still takes space", remedy.Stepf("%v", f.endingSteps()))
 	c.Key = f.Moves.Folder
 	return append(all, c)
 }
 
-// endingText is the only place where status names a step that gives an old vault up.
+// endingSteps is the only place where status names a step that gives an old vault up.
 //
 // SPEC: No step that gives up the old vault is named until everything is read back from the new vault, or is in a copy
 // that survives the loss of this machine.
-func (f Facts) endingText() string {
+func (f Facts) endingSteps() remedy.Plan {
 	switch {
 	case f.Moves.Spare:
 		return f.stepsOfSpare()
 	case f.Moves.InCopy != nil:
 		return f.stepsBesideCopy(*f.Moves.InCopy)
 	}
-	steps := []string{"keep the old kit and this vault" + prose.Mark(!f.Store.Alone, ", and let no operator evict it") + ", because " + f.Moves.Gap.Why}
-	steps = append(steps, f.lateStep()...)
-	if f.Moves.CopyHelps {
-		steps = append(steps, "a current copy that survives the loss of this machine can take its place: holdfast offsite add BUCKET-OR-DISK --vault "+f.Name,
-			"a disk counts once holdfast offsite run --vault "+f.Name+" has found it unplugged")
+	steps := remedy.Planf("keep the old kit and this vault%s, because %s", prose.Mark(!f.Store.Alone, ", and let no operator evict it"), f.Moves.Gap.Why)
+	steps = append(steps, carryLate(f.Moves.Gap)...)
+	if !f.Moves.CopyHelps {
+		return steps
 	}
-	return strings.Join(steps, "; ")
-}
-
-func (f Facts) lateStep() (steps []string) {
-	for _, r := range carryLate(f.Moves.Gap) {
-		steps = append(steps, r.String())
-	}
-	return steps
+	return append(steps,
+		remedy.Stepf("a current copy that survives the loss of this machine can take its place: %v", HintOffsite().With("--vault", f.Name)),
+		remedy.Stepf("a disk counts once %v has found it unplugged", hintCopyNow().With("--vault", f.Name)))
 }
 
 // carryLate is empty if a further pass of the move cannot close a gap.
@@ -121,48 +115,41 @@ func carryLate(gap oldvault.Gap) remedy.Plan {
 }
 
 // stepsBesideCopy names no deletion, which the copy would follow, and keeps the folder, from which runs reach the copy.
-func (f Facts) stepsBesideCopy(c holdings.Copy) string {
-	steps := []string{"keep the old kit, which opens the copy at " + c.Place() + ", because this vault has data that is not known to be in the new one"}
-	steps = append(steps, f.lateStep()...)
-	steps = append(steps, "delete no snapshot of this vault, since the copy would follow",
-		"keep this vault on this machine, so that holdfast offsite run --vault "+f.Name+" can check the copy and renew any locks")
-	if !f.Store.Alone {
-		steps = append(steps, "once the nodes have given this vault up, nothing can mend the copy", f.leavingStep(), oldvault.Eviction(f.Vault).String())
+func (f Facts) stepsBesideCopy(c holdings.Copy) remedy.Plan {
+	steps := remedy.Planf("keep the old kit, which opens the copy at %s, because this vault has data that is not known to be in the new one", c.Place())
+	steps = append(steps, carryLate(f.Moves.Gap)...)
+	steps = append(steps, remedy.Stepf("delete no snapshot of this vault, since the copy would follow"),
+		remedy.Stepf("keep this vault on this machine, so that %v can check the copy and renew any locks", hintCopyNow().With("--vault", f.Name)))
+	if f.Store.Alone {
+		return steps
 	}
-	return strings.Join(steps, "; ")
+	return append(steps, remedy.Stepf("once the nodes have given this vault up, nothing can mend the copy; %v; %v", f.leavingStep(), oldvault.Eviction(f.Vault)))
 }
 
 // leavingStep is for an owner who may have no way to replace a member, so that one leaves without the vault.
-func (f Facts) leavingStep() string {
-	return "a friend who leaves need not wait for it: holdfast node leave --without " + f.Vault.String()
+func (f Facts) leavingStep() remedy.Remedy {
+	return remedy.Stepf("a friend who leaves need not wait for it: %v", remedy.Command{"node", "leave", "--without", f.Vault.String()})
 }
 
 // stepsOfSpare lists the steps that end an old vault of which the new one has everything.
-func (f Facts) stepsOfSpare() string {
-	folder := shell.Quote(f.Moves.Folder)
-	var leaving []string
-	if !f.Store.Alone {
-		leaving = []string{f.leavingStep()}
-	}
+func (f Facts) stepsOfSpare() remedy.Plan {
+	folder, leaving := shell.Quote(f.Moves.Folder), f.leavingStep().OnlyIf(!f.Store.Alone)
 	if !f.Status.Voters.Accept() {
-		if !f.Store.Alone {
-			leaving = append(leaving, oldvault.Eviction(f.Vault).String())
+		return remedy.Plan{
+			{Text: "nothing can be deleted from it without a quorum"}, leaving, oldvault.Eviction(f.Vault).OnlyIf(!f.Store.Alone),
+			remedy.Stepf("remove the folder %s", folder).When("if the quorum is lost for good, and the new vault passes status --exit-code"),
 		}
-		return strings.Join(slices.Concat([]string{"nothing can be deleted from it without a quorum"}, leaving,
-			[]string{"if the quorum is lost for good, and the new vault passes status --exit-code, remove the folder " + folder}), "; ")
 	}
-	when, erase := "--apply", "holdfast bucket forget --erase --apply"
+	flags := []string{"--apply", "--phrase-file", "OLD-KIT", "--vault", f.Name}
 	if f.Store.Alone && len(f.Charter.Guardians) == 0 {
-		when, erase = "--now", "holdfast bucket forget --erase --now"
+		flags[0] = "--now"
 	}
-	flags := " --phrase-file OLD-KIT --vault " + f.Name
-	steps := []string{"once the new vault passes status --exit-code and its kit is off this machine, delete all snapshots of this one: holdfast forget SNAP " + when + flags}
+	steps := remedy.Planf("once the new vault passes status --exit-code and its kit is off this machine, delete all snapshots of this one: %v",
+		remedy.Command{"forget", "SNAP"}.With(flags...))
 	if f.Status.Buckets != nil {
-		steps = append(steps, "empty its buckets, and then delete their past: "+erase+flags,
-			"write these steps down first, because status withholds them after any change to the buckets")
+		steps = append(steps, remedy.Stepf("empty its buckets, and then delete their past: %v", remedy.Command{"bucket", "forget", "--erase"}.With(flags...)),
+			remedy.Stepf("write these steps down first, because status withholds them after any change to the buckets"))
 	}
-	steps = append(steps, leaving...)
-	steps = append(steps, "keep the old kit until all is deleted, also in this vault's off-site copies",
-		"once this vault is empty and the new vault's off-site copies are complete, remove the folder "+folder)
-	return strings.Join(steps, "; ")
+	return append(steps, leaving, remedy.Stepf("keep the old kit until all is deleted, also in this vault's off-site copies"),
+		remedy.Stepf("once this vault is empty and the new vault's off-site copies are complete, remove the folder %s", folder))
 }

@@ -22,7 +22,7 @@ func (f Facts) ofNetwork() []concern.Concern {
 		return nil
 	case f.Urgent():
 		next, kit := f.nextToFollow()
-		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), "").With(next...)}
+		return []concern.Concern{warning(ChangeUrgent, "", "a change is urgent"+prose.Mark(kit, ", so fetch the kit")+": "+f.DueText(), next...)}
 	case len(f.Due) > 0 && requests.PendingFor(f.Cases, f.Charter).Appoints != nil: // it would void that request
 		return nil
 	case f.Moves.Folder != "": // an old vault needs no newcomers
@@ -30,7 +30,7 @@ func (f Facts) ofNetwork() []concern.Concern {
 	case f.holdsBackHandover(): // ofPlaces names a copy, or a move
 		return nil
 	case len(f.Due) > 0:
-		return []concern.Concern{note(ChangeDue, "a change is due", "").With(f.nextWhenDue())}
+		return []concern.Concern{note(ChangeDue, "a change is due", f.nextWhenDue())}
 	}
 	return nil
 }
@@ -56,11 +56,11 @@ func (f Facts) dueRequest() holders.Pending {
 func (f Facts) nextToFollow() (next remedy.Plan, kit bool) {
 	if !f.Status.Voters.Accept() { // no change passes without a quorum
 		step := f.Status.NextForBackups(f.Standing)
-		return f.planFor(step), step.Kind != status.StepBringBack
+		return f.PlanFor(step), step.Kind != status.StepBringBack
 	}
 	needsMoreThanKeys := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew })
 	if !needsMoreThanKeys { // the alarms of owners, operators and guardians then name the same command
-		return f.planFor(f.Status.NextForVotes(f.Standing)), true
+		return f.PlanFor(f.Status.NextForVotes(f.Standing)), true
 	}
 	if gone := f.goneOperators(); len(gone) > 0 && len(f.Status.Voters.Lost) == 0 {
 		if next := f.replacementInNetwork(f.Status.BringBackOrReplace(gone)); next != nil {

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/news"
 	"holdfast/vault/status"
@@ -17,22 +18,22 @@ func (f Facts) notes() (all []concern.Concern) {
 	st := f.Status
 	all = slices.Concat(f.ofPlaces(), f.ofMoves(), f.ofSites(), f.ofKitAddresses())
 	if f.KitHere {
-		all = append(all, note(KitHere, "the kit may be only on this machine", "print it: holdfast vault paper"))
+		all = append(all, note(KitHere, "the kit may be only on this machine", remedy.Stepf("print it: %v", remedy.Command{"vault", "paper"})))
 	}
 	if len(f.NotOnPaper) > 0 {
 		all = append(all, f.kitLacksPlace())
 	}
 	if outdated := f.guardians(func(g requests.Confirmed) bool { return g.Outdated }); len(outdated) > 0 {
-		all = append(all, note(KeysUnconfirmed, fewNames(outdated)+" must update holdfast", "holdfast guardian confirm"))
+		all = append(all, note(KeysUnconfirmed, fewNames(outdated)+" must update holdfast", remedy.Command{"guardian", "confirm"}.Step()))
 	} else if names := f.guardians(func(g requests.Confirmed) bool { return !g.Counts() || g.Old(st.Asked) }); len(names) > 0 {
-		all = append(all, note(KeysUnconfirmed, fewNames(names)+" must check their keys", "holdfast guardian confirm"))
+		all = append(all, note(KeysUnconfirmed, fewNames(names)+" must check their keys", remedy.Command{"guardian", "confirm"}.Step()))
 	} else if len(f.Charter.Secret) > 0 && st.GuardiansErr != nil {
-		all = append(all, note(KeysUnconfirmed, "cannot check whether the guardians have their keys", "try again later"))
+		all = append(all, note(KeysUnconfirmed, "cannot check whether the guardians have their keys", remedy.Stepf("try again later")))
 	}
 	if names := st.Told.Untold(); len(names) > 0 {
-		next := "holdfast guardian mail ADDRESS"
+		next := remedy.Command{"guardian", "mail", "ADDRESS"}.Step()
 		if st.Told.Offering == 0 {
-			next = "operators: holdfast node mail"
+			next = remedy.Stepf("operators: %v", remedy.Command{"node", "mail"})
 		}
 		all = append(all, note(GuardiansUntold, "no mail would warn "+fewNames(names), next))
 	}
@@ -40,19 +41,21 @@ func (f Facts) notes() (all []concern.Concern) {
 		all = append(all, f.weakRelays())
 	}
 	if st.Reach.Entrance != "" {
-		all = append(all, note(SoleEntrance, EntranceText(st.Reach.Entrance), HintHostName))
+		all = append(all, note(SoleEntrance, EntranceText(st.Reach.Entrance), HintHostName()))
 	}
 	if st.LawCount > 0 && (st.Places == nil || !st.Places.NeedsMachine) { // else the verdict says more
-		all = append(all, note(NarrowSpread, "some data is spread too narrowly", HintVerbose))
+		all = append(all, note(NarrowSpread, "some data is spread too narrowly", HintVerbose().Step()))
 	}
 	if unread := f.unreadText(); unread != "" {
-		all = append(all, note(UnreadEvents, unread, "holdfast news"))
+		all = append(all, note(UnreadEvents, unread, remedy.Command{"news"}.Step()))
 	}
 	return all
 }
 
 // HintHostName is the next step of SoleEntrance.
-const HintHostName = "its operator can prevent that with holdfast node hostname NAME"
+func HintHostName() remedy.Remedy {
+	return remedy.Stepf("its operator can prevent that with %v", remedy.Command{"node", "hostname", "NAME"})
+}
 
 // EntranceText is the subject of SoleEntrance.
 func EntranceText(operator string) string {
@@ -65,7 +68,7 @@ const RelaysAreWeak = "relays are a weak point"
 func (f Facts) weakRelays() concern.Concern {
 	relayed, relays := f.Relayed()
 	c := note(WeakRelays, RelaysAreWeak+": "+prose.Some(relayed)+" can be reached only through "+prose.Some(relays),
-		"ask the relayed operators to open a port")
+		remedy.Stepf("ask the relayed operators to open a port"))
 	switch needed := NeedsRelay(f.Status.Reach.Relayed); {
 	case needed && f.Closed: // there, a node with an open port relays by itself
 		c.Next = "ask one more operator to open a port"

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault"
 )
 
@@ -18,11 +19,11 @@ func exposedObjects(ctx context.Context, s *vault.Session) ([]concern.Concern, e
 		return nil, err
 	}
 	c := concern.Concern{
-		Kind: ObjectsExposed, Severity: concern.Note, Next: "run holdfast hold objects on a device with full rights",
+		Kind: ObjectsExposed, Severity: concern.Note,
 		Subject: fmt.Sprintf("routine expiry can delete %s with objects that were stored without a hold", prose.Plural(len(exposed), "snapshot")),
-	}
+	}.With(remedy.Stepf("run %v on a device with full rights", remedy.Command{"hold", "objects"}))
 	if !s.Replica.Charter().Upgraded() {
-		c.Next = "run holdfast vault change --upgrade --phrase-file KIT, and then holdfast hold objects"
+		c = c.With(remedy.Stepf("run %v, and then %v", remedy.Command{"vault", "change", "--upgrade", "--phrase-file", "KIT"}, remedy.Command{"hold", "objects"}))
 	}
 	return []concern.Concern{c}, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/stall"
 	"holdfast/offsite"
@@ -22,7 +23,7 @@ import (
 // This file finds the facts of the off-site copies, and words what they count for. offsitealarms.go has its concerns.
 
 // HintOffsite is the step towards a vault that survives its machine.
-const HintOffsite = "holdfast offsite add BUCKET-OR-DISK"
+func HintOffsite() remedy.Command { return remedy.Command{"offsite", "add", "BUCKET-OR-DISK"} }
 
 // CountCopies gives a status the vault's off-site copies, and returns them with the best first. The error of a record
 // that cannot be read is among the concerns.

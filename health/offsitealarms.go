@@ -10,7 +10,6 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/shell"
 	"holdfast/offsite/destination"
 	"holdfast/vault/local"
 )
@@ -26,7 +25,7 @@ const (
 	OffsiteEarlier  concern.Kind = "offsite_earlier_vault"
 )
 
-const hintCopyNow = "holdfast offsite run"
+func hintCopyNow() remedy.Command { return remedy.Command{"offsite", "run"} }
 
 func copyNow() remedy.Command { return remedy.Command{"offsite", "run"} }
 
@@ -53,7 +52,7 @@ func OfOffsite(h local.Home, name string, now time.Time) (all []concern.Concern,
 	}
 	if found && asked.Earlier {
 		subject := "the off-site copy holds an earlier vault, whose objects the gateway does not serve"
-		all = append(all, critical(OffsiteEarlier, AskedKey, subject, asked.HintEarlier()))
+		all = append(all, critical(OffsiteEarlier, AskedKey, subject, remedy.Remedy{Text: asked.HintEarlier()}))
 	}
 	return all, errors.Join(err, unread)
 }
@@ -63,29 +62,30 @@ const AskedKey = "asked"
 
 func ofAsked(a destination.Asked) concern.Concern {
 	subject := "the gateway was asked for an off-site copy at " + destination.Settings{Address: a.Address}.Place() + ", and there is none yet" + prose.Mark(a.Failure != "", ": "+a.Failure)
-	return warning(OffsiteFailing, AskedKey, subject, "mend that, then: "+hintCopyNow+"; to do without it: holdfast offsite remove "+shell.Quote(a.Address.String()))
+	return warning(OffsiteFailing, AskedKey, subject, remedy.Stepf("mend that, then: %v; to do without it: %v", hintCopyNow(), remedy.Command{"offsite", "remove", a.Address.String()}))
 }
 
 // HintCopyAnew is the step for a folder that has lost its copy.
-func HintCopyAnew(r destination.Record) string {
-	return fmt.Sprintf("find the cause; then: holdfast offsite remove %.8s && holdfast offsite add %s --no-locks", r.ID, shell.Quote(r.Address.String()))
+func HintCopyAnew(r destination.Record) remedy.Remedy {
+	return remedy.Stepf("find the cause; then: %v && %v",
+		remedy.Command{"offsite", "remove", fmt.Sprintf("%.8s", r.ID)}, remedy.Command{"offsite", "add", r.Address.String(), "--no-locks"})
 }
 
 func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) concern.Concern {
 	subject := "the off-site copy at " + r.Place()
 	if t == destination.Forked {
-		return critical(OffsiteForked, r.ID, subject+" "+ForkText(r.Fork, now), "").With(NextForFork(r)...)
+		return critical(OffsiteForked, r.ID, subject+" "+ForkText(r.Fork, now), NextForFork(r)...)
 	}
 	if c, differs := ofFriend(r, t, now); differs {
 		return c
 	}
 	switch t {
 	case destination.Harmed:
-		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), "").With(NextForHarm(r)...)
+		return critical(OffsiteHarmed, r.ID, subject+" was found with "+HarmText(r.Harm), NextForHarm(r)...)
 	case destination.Unread:
-		return absence(warning(OffsiteStale, r.ID, subject+" may have unseen damage, since runs end before they have read it", "").With(nextForUnread(r)...))
+		return absence(warning(OffsiteStale, r.ID, subject+" may have unseen damage, since runs end before they have read it", nextForUnread(r)...))
 	case destination.KeyRefused:
-		return critical(OffsiteRefused, r.ID, subject+" refuses its key, so it gets no new data and no new locks: "+r.Failure.Text, "").With(remedy.Remedy{
+		return critical(OffsiteRefused, r.ID, subject+" refuses its key, so it gets no new data and no new locks: "+r.Failure.Text, remedy.Remedy{
 			Kind: SeeProvider, Text: "make a new key at the provider, then", Command: remedy.Command{"offsite", "add", r.Address.String(), "--key-file", "FILE"},
 		})
 	case destination.LockRunsOut:
@@ -93,17 +93,17 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 		if !r.LockedUntil.After(now) {
 			ends = "have ended, so root on this machine can destroy it"
 		}
-		return absence(critical(OffsiteLockEnds, r.ID, "the locks of "+subject+" "+ends, hintCopyNow))
+		return absence(critical(OffsiteLockEnds, r.ID, "the locks of "+subject+" "+ends, hintCopyNow().Step()))
 	case destination.Failing:
 		if r.Failure.Cause == destination.Gone && r.Address.IsFolder() {
 			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, HintCopyAnew(r))
 		}
 		if r.Full && r.Failure.Cause == destination.OtherCause {
-			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "").With(nextForNoRoom(r)...)
+			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, nextForNoRoom(r)...)
 		}
-		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, "mend that, then: "+hintCopyNow)
+		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, remedy.Stepf("mend that, then: %v", hintCopyNow()))
 	}
-	stale := absence(warning(OffsiteStale, r.ID, subject+staleText(r, now), hintCopyNow))
+	stale := absence(warning(OffsiteStale, r.ID, subject+staleText(r, now), hintCopyNow().Step()))
 	if r.Address.IsFolder() {
 		return stale.With(remedy.Remedy{Kind: situation.PlugIn, Text: "plug in its disk, then", Command: copyNow()})
 	}

@@ -55,7 +55,9 @@ func NextForFriendAway(at remote.Address, argument string) remedy.Plan {
 }
 
 // HintFriendHostName is the step that keeps a friend's address valid.
-const HintFriendHostName = "a dynamic DNS name lasts: ask your friend for the line of holdfast offsite keep --host-name NAME, and add that"
+func HintFriendHostName() remedy.Remedy {
+	return remedy.Stepf("a dynamic DNS name lasts: ask your friend for the line of %v, and add that", remedy.Command{"offsite", "keep", "--host-name", "NAME"})
+}
 
 // OffsiteMoved is the note about a friend who is no longer at the address that the kit has. Its key is the copy's ID.
 const OffsiteMoved concern.Kind = "offsite_moved"
@@ -72,7 +74,7 @@ func OfSpace(r destination.Record) []concern.Concern {
 	if found := r.Space.FoundAt; found.IsFriend() {
 		take := remedy.Remedy{Kind: TakeAddress, Text: "get the new lines for the kit", Command: remedy.Command{"offsite", "add", found.String()}}
 		c := note(OffsiteMoved, "the kit's address of "+r.Place()+" no longer works; backups reach him at "+found.Host(),
-			take.String()+"; "+HintFriendHostName)
+			remedy.Stepf("%v; %v", take, HintFriendHostName()))
 		c.Key = r.ID
 		all = append(all, c)
 	}
@@ -85,8 +87,7 @@ func ofUnreached(r destination.Record, subject string, now time.Time) concern.Co
 	if _, isCalled := r.Address.Calls(); isCalled {
 		whose = "this machine's"
 	}
-	c := warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer: it is off, or "+whose+" address has changed",
-		"").With(NextForFriendAway(r.Address, r.Address.String())...)
+	c := warning(OffsiteStale, r.ID, subject+staleText(r, now)+", and your friend's machine does not answer: it is off, or "+whose+" address has changed").With(NextForFriendAway(r.Address, r.Address.String())...)
 	if r.AwayPatience() == destination.FriendPatience {
 		c = c.With(append(c.Plan(), remedy.Remedy{
 			Kind: AllowLongerAway, Text: "if it is often off", Command: remedy.Command{"offsite", "add", r.Address.String(), "--overdue-after", "17d", "--no-copy"},
@@ -112,16 +113,15 @@ func ofFriend(r destination.Record, t destination.Trouble, now time.Time) (_ con
 	switch {
 	case !r.Address.IsFriend():
 	case t == destination.KeyRefused:
-		return critical(OffsiteRefused, r.ID, subject+" gets no new data and no new locks: "+r.Failure.Text, "").With(NextForFriendLine()), true
+		return critical(OffsiteRefused, r.ID, subject+" gets no new data and no new locks: "+r.Failure.Text, NextForFriendLine()), true
 	case t == destination.Failing && (r.IsGone() || r.HasEnded(now)):
 		why := r.Failure.Text
 		if !r.IsGone() {
 			why = "your friend's notice has run out"
 		}
-		return critical(OffsiteFailing, r.ID, subject+" cannot be relied on: "+why, "").With(NextForFriendGone(r)...), true
+		return critical(OffsiteFailing, r.ID, subject+" cannot be relied on: "+why, NextForFriendGone(r)...), true
 	case t == destination.Failing && !r.Ends.IsZero():
-		return warning(OffsiteFailing, r.ID, "your friend has given notice: "+subject+" gets no new data, and is deleted on "+Date(r.Ends, now),
-			"").With(NextForFriendGone(r)...), true
+		return warning(OffsiteFailing, r.ID, "your friend has given notice: "+subject+" gets no new data, and is deleted on "+Date(r.Ends, now)).With(NextForFriendGone(r)...), true
 	case t == destination.Overdue && isAway:
 		return ofUnreached(r, subject, now), true
 	}

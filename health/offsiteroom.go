@@ -79,11 +79,10 @@ func ofRoom(r destination.Record) (all []concern.Concern) {
 	s, place := r.Space, r.Place()
 	if s.IsNearlyFull() {
 		subject := fmt.Sprintf("the space at %s is nearly full: %s of %s are used", place, prose.FormatSize(s.Used), prose.FormatSize(s.Limit))
-		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, "").With(moreRoom(s, max(s.Used, destination.WithSecond(r.Counted())))...))
+		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, destination.WithSecond(r.Counted())))...))
 	}
 	if destination.LacksRoomForSecond(r.Counted(), s.Offer) {
-		c := note(OffsitePastHalf, "the copy at "+place+" takes over two fifths of the offer, and a new start after a fire needs room for a second copy",
-			"").With(AskForOffer(destination.WithSecond(r.Counted())))
+		c := note(OffsitePastHalf, "the copy at "+place+" takes over two fifths of the offer, and a new start after a fire needs room for a second copy").With(AskForOffer(destination.WithSecond(r.Counted())))
 		c.Key = r.ID
 		all = append(all, c)
 	}

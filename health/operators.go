@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"
@@ -17,7 +18,7 @@ func (f Facts) ofVotes() []concern.Concern {
 	if len(v.Lost) == 0 {
 		return nil
 	}
-	c := warning(VotesLost, "", v.Names()+"; "+UntilStuck(v), "").With(f.planFor(f.Status.NextForVotes(f.Standing))...)
+	c := warning(VotesLost, "", v.Names()+"; "+UntilStuck(v), f.PlanFor(f.Status.NextForVotes(f.Standing))...)
 	return []concern.Concern{f.inOwnWords(c)}
 }
 
@@ -26,22 +27,22 @@ func (f Facts) ofVotes() []concern.Concern {
 func (f Facts) ofOperators() (all []concern.Concern) {
 	for _, name := range f.Silent() {
 		if !slices.ContainsFunc(f.Status.Voters.Lost, func(m replica.LostMember) bool { return m.Name == name }) {
-			next := f.planFor(f.Status.BringBackOrReplace([]string{name}))
+			next := f.PlanFor(f.Status.BringBackOrReplace([]string{name}))
 			fault := "does not answer"
 			if refused := f.Refused().Among(name); len(refused) > 0 {
 				fault = "answers but refuses: " + refused[0].Reason
 			}
-			all = append(all, warning(OperatorAway, name, "operator "+name+" of vault "+f.Name+" "+fault, "").With(next...))
+			all = append(all, warning(OperatorAway, name, "operator "+name+" of vault "+f.Name+" "+fault, next...))
 		}
 	}
 	if names := f.Standing.Unproved; len(names) > 0 {
-		all = append(all, warning(HistoryWithheld, "", "some of the vault's history is withheld by "+prose.Some(names), HintVerbose))
+		all = append(all, warning(HistoryWithheld, "", "some of the vault's history is withheld by "+prose.Some(names), HintVerbose().Step()))
 	}
 	if names := f.troubled(); len(names) > 0 {
 		subject := "not all is well with " + prose.Plural(len(names), "operator") + ": " + prose.Some(names)
-		c := warning(OperatorTrouble, "", subject, HintVerbose)
+		c := warning(OperatorTrouble, "", subject, HintVerbose().Step())
 		if partial := f.Status.LackingVolumes(); len(partial) > 0 {
-			c = c.With(f.planFor(f.Status.BringBack(partial))...)
+			c = c.With(f.PlanFor(f.Status.BringBack(partial))...)
 		}
 		all = append(all, c)
 	}
@@ -73,7 +74,7 @@ func (f Facts) troubled() (names []string) {
 
 // ofEvidence has one concern for each set of members, and for each device, that has signed twice.
 func (f Facts) ofEvidence() (all []concern.Concern) {
-	const next = "to keep the proof: holdfast status --json"
+	next := remedy.Stepf("to keep the proof: %v", remedy.Command{"status", "--json"})
 	for _, e := range f.Evidence {
 		c := warning(SignedTwice, e.Device, Accusation(e), next)
 		if len(e.Members) > 0 {

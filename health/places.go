@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/placement/holdings"
 	"holdfast/recovery/keptkit"
@@ -16,20 +17,22 @@ import (
 )
 
 // HintCopy is the step from one's own disks towards a vault that survives its machine.
-const HintCopy = "ask a friend to keep a copy with holdfast offsite keep DIR --offer SIZE, or use a bucket or a disk: " + HintOffsite
+func HintCopy() remedy.Remedy {
+	return remedy.Stepf("ask a friend to keep a copy with %v, or use a bucket or a disk: %v", remedy.Command{"offsite", "keep", "DIR", "--offer", "SIZE"}, HintOffsite())
+}
 
 // HintToSurvive is HintCopy, unless the best of the copies lacks only a step to count.
-func HintToSurvive(copies []holdings.Copy) string {
+func HintToSurvive(copies []holdings.Copy) remedy.Remedy {
 	if len(copies) == 0 {
-		return HintCopy
+		return HintCopy()
 	}
 	switch copies[0].Cover() {
 	case holdings.NeedsKit:
-		return "print the kit, which opens the off-site copy: holdfast vault paper"
+		return remedy.Stepf("print the kit, which opens the off-site copy: %v", remedy.Command{"vault", "paper"})
 	case holdings.Incomplete, holdings.Harmed:
-		return "see what the off-site copy needs: holdfast offsite list"
+		return remedy.Stepf("see what the off-site copy needs: %v", remedy.Command{"offsite", "list"})
 	}
-	return HintCopy
+	return HintCopy()
 }
 
 // Margin says what a vault survives: in disks and machines if it has a store, and else in operators.
@@ -55,7 +58,7 @@ func notOnPaper(s *vault.Session) []string {
 
 func (f Facts) kitLacksPlace() concern.Concern {
 	places := strings.Join(f.NotOnPaper, ", ")
-	c := note(KitLacksPlace, "the paper kit lacks "+places, "write it there, then: holdfast vault paper --noted")
+	c := note(KitLacksPlace, "the paper kit lacks "+places, remedy.Stepf("write it there, then: %v", remedy.Command{"vault", "paper", "--noted"}))
 	c.Key = places
 	return c
 }
@@ -114,13 +117,13 @@ func storeMachine(p *status.Places) string {
 }
 
 // GrowthText says what more seats for other operators take, and names the way without that.
-func GrowthText(ch ledger.Charter) string {
+func GrowthText(ch ledger.Charter) remedy.Remedy {
 	cooling := prose.FormatSpan(ch.Terms().Cooling)
 	needs := "the guardians' approval and up to " + cooling
 	if len(ch.Guardians) == 0 {
 		needs = "guardians, " + cooling + " to appoint them, and up to " + cooling + " more"
 	}
-	return "more seats for others need " + needs + "; a new vault needs neither guardians nor a wait, but uploads everything again: " + HintMove
+	return remedy.Stepf("more seats for others need %s; a new vault needs neither guardians nor a wait, but uploads everything again: %v", needs, HintMove())
 }
 
 // IsSmall reports whether a vault has so few members that its words alone can never add one.
@@ -129,11 +132,11 @@ func IsSmall(ch ledger.Charter) bool { return len(ch.Members) > 0 && ch.Faults()
 // ofPlaces lists the notes of a vault that could survive more, or is on its way there.
 func (f Facts) ofPlaces() (all []concern.Concern) {
 	if len(f.Handover.Moving) > 0 {
-		all = append(all, note(SeatMoving, "data is still moving away from "+prose.Some(f.Handover.Moving), "keep its machine and disk running"))
+		all = append(all, note(SeatMoving, "data is still moving away from "+prose.Some(f.Handover.Moving), remedy.Stepf("keep its machine and disk running")))
 	}
 	if spare := f.Handover.Spare; len(spare) > 0 {
 		all = append(all, note(SeatSpare, "this vault no longer needs "+prose.Some(spare),
-			"check that your paper kit has the new addresses, then: holdfast store retire "+spare[0]))
+			remedy.Stepf("check that your paper kit has the new addresses, then: %v", remedy.Command{"store", "retire", spare[0]})))
 	}
 	p := f.Status.Places
 	onOneMachine := p != nil && p.NeedsMachine && len(f.Copies) == 0 && (p.Here || !p.CopiesUnseen)
@@ -146,7 +149,7 @@ func (f Facts) ofPlaces() (all []concern.Concern) {
 	case seatWaits && f.Growth.Others >= follow.EnoughOthers, IsSmall(f.Charter) && hasMore:
 		all = append(all, note(GrowthWaits, "other operators could take seats", GrowthText(f.Charter)))
 	case onOneMachine && !growing && f.Verdict().Safe():
-		all = append(all, note(OneMachine, "the data depends on "+storeMachine(p), HintCopy))
+		all = append(all, note(OneMachine, "the data depends on "+storeMachine(p), HintCopy()))
 	case f.Status.OnlyHere.Nodes && !needsStore(f.Status) && f.Verdict().Safe():
 		c := note(OneMachine, "all nodes have this machine's address, so the data may be lost with it", HintToSurvive(f.Copies))
 		c.Brief = "the data depends on this machine"

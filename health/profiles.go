@@ -7,6 +7,7 @@ import (
 	"holdfast/health/lossalarm"
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/vault"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
@@ -49,10 +50,14 @@ func foreignSnapshots(_ context.Context, s *vault.Session) ([]concern.Concern, e
 		}
 		found, err := lossalarm.OfForeign(&replica.Replica{Home: s.Replica.Home, Profile: p, History: s.Replica.History, Releases: s.Replica.Releases})
 		for _, c := range found {
-			c.Next += " --vault " + name
-			all = append(all, c)
+			all = append(all, c.Each(inProfile(name)))
 		}
 		failed = errors.Join(failed, err)
 	}
 	return all, failed
+}
+
+// inProfile makes the command that accepts a loss name a profile. The other commands are for another machine.
+func inProfile(name string) func(remedy.Command) remedy.Command {
+	return func(c remedy.Command) remedy.Command { return c.WithIf(c[0] == "loss", "--vault", name) }
 }

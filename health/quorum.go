@@ -33,6 +33,6 @@ func (f Facts) withoutIdleChanges(all []concern.Concern) []concern.Concern {
 func quorumFirst() remedy.Remedy {
 	return remedy.Remedy{
 		Kind: situation.KindOf(status.StepRetry), Command: remedy.Command{"status"},
-		Text: "the vault lacks the quorum for any change; {command} says what to do first",
+		Text: "the vault lacks the quorum for any change; " + remedy.Here + " says what to do first",
 	}
 }

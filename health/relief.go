@@ -43,7 +43,7 @@ func withPartialDrains(c status.Capacity, other remedy.Plan) (plan remedy.Plan) 
 // either offers a second plan as the alternative to a first.
 func either(first, second remedy.Plan) remedy.Plan {
 	both := slices.Concat(first, second)
-	both[len(first)].Text = "or " + second[0].Text
+	both[len(first)] = second[0].After("or ")
 	return both
 }
 

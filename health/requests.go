@@ -5,6 +5,7 @@ import (
 
 	"holdfast/health/newstext"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/news"
 )
@@ -15,7 +16,7 @@ import (
 func (f Facts) ofRequests() (all []concern.Concern) {
 	for _, k := range f.OpenCases() {
 		c := critical(RequestOpen, k.ID(), f.Voice().Asked(k, f.Charter)+"; "+f.Voice().WaitsFor(k, f.Charter), newstext.Veto(k, f.Charter))
-		c.Next += newstext.HowToComplete(k)
+		c = c.With(remedy.Stepf("%v%v", c.Plan(), newstext.HowToComplete(k)))
 		if !k.NeedsAttention() {
 			c.Kind, c.Severity = ExpiryOpen, concern.Note
 		}
@@ -28,7 +29,7 @@ func (f Facts) ofRequests() (all []concern.Concern) {
 			continue
 		}
 		listed[[2]string{string(kind), n.Case.ID()}] = true
-		all = append(all, critical(kind, n.Case.ID(), f.Voice().WhatHappened(n), newstext.Stop(n)+"; if it is intended: holdfast news --seen"))
+		all = append(all, critical(kind, n.Case.ID(), f.Voice().WhatHappened(n), newstext.Stop(n), remedy.Command{"news", "--seen"}.Step().When("if it is intended")))
 	}
 	return all
 }

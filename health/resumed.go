@@ -2,18 +2,17 @@ package health
 
 import (
 	"holdfast/internal/concern"
-	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/recovery/resume"
 )
 
 // HintResume is the next step of NotResumed.
-const HintResume = "holdfast setup"
+func HintResume() remedy.Command { return remedy.Command{"setup"} }
 
 // ofLostMachines names what the machines did that this one may have replaced, and that no one does now.
 func (f Facts) ofLostMachines() (all []concern.Concern) {
 	for _, p := range f.NotResumed {
-		c := note(NotResumed, "not resumed from "+p.Machine+": "+resume.Titles(p.Items), HintResume)
+		c := note(NotResumed, "not resumed from "+p.Machine+": "+resume.Titles(p.Items), HintResume().Step())
 		c.Key = p.Machine + "/" + resume.Titles(p.Items)
 		all = append(all, c)
 	}
@@ -24,30 +23,30 @@ func (f Facts) ofLostMachines() (all []concern.Concern) {
 }
 
 // HintSchedule returns the command that gives one of some idle jobs its timer.
-func HintSchedule(idle []resume.Idle, job string) string {
+func HintSchedule(idle []resume.Idle, job string) remedy.Remedy {
 	for _, j := range idle {
 		if j.Job == job {
 			return scheduleCommand(j)
 		}
 	}
-	return ""
+	return remedy.Remedy{}
 }
 
-func scheduleCommand(j resume.Idle) string {
+func scheduleCommand(j resume.Idle) remedy.Remedy {
 	if j.HasSchedule {
-		return "holdfast schedule install " + j.Job + configFlag(j)
+		return withConfig(j, remedy.Command{"schedule", "install", j.Job})
 	}
-	return "holdfast config change " + j.Job + " --schedule " + shell.Quote(j.Before.String()) + configFlag(j)
+	return withConfig(j, remedy.Command{"config", "change", j.Job, "--schedule", j.Before.String()})
 }
 
-func configFlag(j resume.Idle) string {
-	return prose.Mark(j.File != "", " --config "+shell.Quote(j.File))
+func withConfig(j resume.Idle, c remedy.Command) remedy.Remedy {
+	return c.WithIf(j.File != "", "--config", j.File).Step()
 }
 
 func ofIdle(j resume.Idle) concern.Concern {
 	brief := "nothing starts job " + j.Job
-	decline := "holdfast setup --no-schedule --decline " + resume.ScheduleID(j.Job) + configFlag(j)
-	c := note(NotScheduled, brief+", which ran "+j.Before.String()+" on "+j.Machine, scheduleCommand(j)+"; if you start it yourself: "+decline)
+	decline := withConfig(j, remedy.Command{"setup", "--no-schedule", "--decline", resume.ScheduleID(j.Job)})
+	c := note(NotScheduled, brief+", which ran "+j.Before.String()+" on "+j.Machine, remedy.Stepf("%v; if you start it yourself: %v", scheduleCommand(j), decline))
 	c.Key, c.Brief = j.Job, brief
 	return c
 }

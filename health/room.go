@@ -70,7 +70,7 @@ func (f Facts) ofRoom() []concern.Concern {
 	if !f.ShowsRoom() || !room.Low() || !f.Status.Room.Enough() {
 		return nil
 	}
-	c := warning(RoomLow, "", "the vault is nearly full: "+RoomText(room), "").With(f.NextForRoom()...)
+	c := warning(RoomLow, "", "the vault is nearly full: "+RoomText(room), f.NextForRoom()...)
 	c.Wait = waitIf(len(f.Silent()) > 0)
 	return []concern.Concern{c}
 }

@@ -17,7 +17,7 @@ func TestAdviceOnRoomBeginsWithALargerOffer(t *testing.T) {
 	for _, isKept := range []bool{false, true} {
 		f.Status.Capacity = status.Capacity{Known: true, Kept: isKept, LimitedBy: []string{"bakery"}}
 		for _, text := range []string{
-			f.NextForRoom().String(), f.StepText(status.Step{Kind: status.StepMoreSpace}), f.StepText(status.Step{Kind: status.StepMakeRoom}),
+			f.NextForRoom().String(), f.PlanFor(status.Step{Kind: status.StepMoreSpace}).String(), f.PlanFor(status.Step{Kind: status.StepMakeRoom}).String(),
 		} {
 			if _, first, _ := strings.Cut(text, "holdfast "); !strings.HasPrefix(first, "node volume resize main") {
 				t.Errorf("the first command is another: %s", text)

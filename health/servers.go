@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"holdfast/internal/concern"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
 )
 
@@ -27,18 +27,18 @@ func OfServer(job string, s jobs.Server) concern.Concern {
 		lack = s.Product + " in " + s.Dir + " has no dump yet, because job " + s.DumpJob + " has never succeeded"
 	}
 	c := note(DumpMissing, lack+", and a copy of its files may not start",
-		HowToDump(s)+", or dismiss this with holdfast config change "+job+" --without-dump "+shell.Quote(s.Dir))
+		remedy.Stepf("%v, or dismiss this with %v", HowToDump(s), remedy.Command{"config", "change", job, "--without-dump", s.Dir}))
 	c.Key, c.Brief = job+"/"+s.Dir, lack
 	return c
 }
 
 // HowToDump is the next step for a server without a dump.
-func HowToDump(s jobs.Server) string {
+func HowToDump(s jobs.Server) remedy.Remedy {
 	switch {
 	case s.DumpJob != "":
-		return "make one with holdfast run " + s.DumpJob
+		return remedy.Stepf("make one with %v", remedy.Command{"run", s.DumpJob})
 	case s.SetupPath != "":
-		return "add a dump with holdfast setup " + shell.Quote(s.SetupPath)
+		return remedy.Stepf("add a dump with %v", remedy.Command{"setup", s.SetupPath})
 	}
-	return "add a job that stores a dump"
+	return remedy.Stepf("add a job that stores a dump")
 }

@@ -36,7 +36,7 @@ func zoneNames(names []string) string { return "site " + strings.Join(names, " o
 func (f Facts) ofSites() (all []concern.Concern) {
 	add := func(zones []string, cause string, next remedy.Remedy) {
 		if len(zones) > 0 {
-			c := note(ZoneNeeded, cause+" outside "+zoneNames(zones), "").With(next)
+			c := note(ZoneNeeded, cause+" outside "+zoneNames(zones), next)
 			c.Key = prose.Some(zones)
 			if next.Text != "" { // it does not fit on the cause's line
 				c.Brief = c.Subject

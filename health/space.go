@@ -43,12 +43,12 @@ func (f Facts) ofDisks() (all []concern.Concern) {
 		switch {
 		case slices.ContainsFunc(g.Paths, f.Store.IsBroken): // its figures mean nothing, and deleting does not help
 		case g.IsFull():
-			all = append(all, warning(DiskLow, g.Paths[0], disk+" is full", "").With(f.Store.MakeRoom()...))
+			all = append(all, warning(DiskLow, g.Paths[0], disk+" is full", f.Store.MakeRoom()...))
 		case g.FillsSoon(f.Now):
 			text := fmt.Sprintf("%s will be %s: backups have %s of space left, and it grows by %s a day", disk, Forecast(g, f.Now), room, prose.FormatSize(g.PerDay))
-			all = append(all, warning(DiskFilling, g.Paths[0], text, "").With(f.Store.MakeRoom()...))
+			all = append(all, warning(DiskFilling, g.Paths[0], text, f.Store.MakeRoom()...))
 		case g.IsLow():
-			all = append(all, warning(DiskLow, g.Paths[0], disk+" is nearly full: backups have "+room+" of space left", "").With(f.Store.MakeRoom()...))
+			all = append(all, warning(DiskLow, g.Paths[0], disk+" is nearly full: backups have "+room+" of space left", f.Store.MakeRoom()...))
 		}
 	}
 	return all

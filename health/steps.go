@@ -9,20 +9,19 @@ import (
 )
 
 // Commands that several concerns name.
-const (
-	HintVerbose = "holdfast status --verbose"
-	HintFollow  = "holdfast vault change --follow-network --phrase-file KIT" // for all that a closed network makes due
-	HintMove    = "holdfast vault move"
-)
+func HintVerbose() remedy.Command { return remedy.Command{"status", "--verbose"} }
 
-// StepText words a step for a caller that knows nothing of this machine's store.
-func StepText(s status.Step) string { return Facts{}.StepText(s) }
+func HintFollow() remedy.Command {
+	return remedy.Command{"vault", "change", "--follow-network", "--phrase-file", "KIT"}
+}
 
-// StepText words a step for this vault.
-func (f Facts) StepText(s status.Step) string { return f.planFor(s).String() }
+func HintMove() remedy.Command { return remedy.Command{"vault", "move"} }
 
-// planFor returns the remedies that carry out a step in this vault.
-func (f Facts) planFor(s status.Step) remedy.Plan {
+// PlanFor words a step for a caller that knows nothing of this machine's store.
+func PlanFor(s status.Step) remedy.Plan { return Facts{}.PlanFor(s) }
+
+// PlanFor returns the remedies that carry out a step in this vault.
+func (f Facts) PlanFor(s status.Step) remedy.Plan {
 	if plan := f.PlanForEnds(s); plan != nil {
 		return plan
 	}

@@ -51,7 +51,7 @@ func (f Facts) ofUnchecked() []concern.Concern {
 		return nil
 	}
 	why, next := f.explain(cause)
-	c := warning(Blind, "", fmt.Sprintf("cannot check %s in vault %s: %s", strings.Join(parts, ", nor "), f.Name, why), "").With(next...)
+	c := warning(Blind, "", fmt.Sprintf("cannot check %s in vault %s: %s", strings.Join(parts, ", nor "), f.Name, why), next...)
 	if f.Unchecked[PartRequests] != nil {
 		c.Severity = concern.Critical
 		if !f.hasData() {
@@ -63,7 +63,9 @@ func (f Facts) ofUnchecked() []concern.Concern {
 }
 
 // hintNetwork is the step when no operator may have answered.
-const hintNetwork = "check this machine's network, and ask the operators whether their nodes run; then: holdfast watch --once"
+func hintNetwork(watchFlags []string) remedy.Remedy {
+	return remedy.Stepf("check this machine's network, and ask the operators whether their nodes run; then: %v", remedy.Command{"watch", "--once"}.With(watchFlags...))
+}
 
 // orCopies returns the remedies for a vault that cannot be read.
 func (f Facts) orCopies(plan ...remedy.Remedy) remedy.Plan {
@@ -103,7 +105,7 @@ func (f Facts) explain(cause error) (why string, next remedy.Plan) {
 	switch outage := OutageOf(f.Store, cause); {
 	case outage == OutageLockedOut:
 		return "this machine was revoked, or its grant has ended",
-			remedy.Plan{{Text: "holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"}}
+			remedy.Planf("%v shows how to renew it; to stop watching here: %v", remedy.Command{"doctor"}, remedy.Command{"watch", "remove"})
 	case outage == OutageDisks:
 		why, plan := f.Store.Unreachable(cause)
 		if f.Standing.Answers == 0 {
@@ -112,13 +114,13 @@ func (f Facts) explain(cause error) (why string, next remedy.Plan) {
 		return why, plan
 	case outage == OutageOther:
 		text := f.either(failure.Text(cause), failure.RewordForDisks(cause.Error(), cause))
-		return failure.Shorten(prose.Gist(text), 300), remedy.Plan{{Text: "fix that cause, then: holdfast watch --once"}}
+		return failure.Shorten(prose.Gist(text), 300), remedy.Planf("fix that cause, then: %v", remedy.Command{"watch", "--once"})
 	case outage == OutageRefused:
-		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(remedy.Remedy{Text: denial.Next(cause)})
+		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(denial.Next(cause))
 	case f.Standing.Answers == 0:
-		return "too few of its operators answer", f.orCopies(remedy.Remedy{Text: hintNetwork + f.WatchFlags})
+		return "too few of its operators answer", f.orCopies(hintNetwork(f.WatchFlags))
 	case len(f.Standing.Silent) > 0:
-		return "too few of its operators answer", f.planFor(f.Status.BringBack(f.Standing.Silent))
+		return "too few of its operators answer", f.PlanFor(f.Status.BringBack(f.Standing.Silent))
 	}
 	return "too few of its operators answer", remedy.Plan{{Text: hintRetry}}
 }

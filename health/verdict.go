@@ -59,7 +59,7 @@ func (f Facts) damagedFolders() []string {
 
 func (f Facts) headline() concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
-	next := f.planFor(st.Next(f.Standing))
+	next := f.PlanFor(st.Next(f.Standing))
 	c := concern.Concern{}.With(next...)
 	switch f.Verdict() {
 	case status.VerdictSafe:
@@ -77,10 +77,10 @@ func (f Facts) headline() concern.Concern {
 	case status.VerdictMissing:
 		return f.atRisk(next)
 	case status.VerdictNoBackups:
-		c = critical(NoBackups, "", notSafe+f.whyNoBackups(), "").With(next...)
+		c = critical(NoBackups, "", notSafe+f.whyNoBackups(), next...)
 		c.Wait = waitIf(f.awaitsAnswers() && st.Voters.MayLose() >= 0 || st.Frozen > 0)
 	default:
-		c = critical(DataDamaged, "", notSafe+"some data of "+vault+" may be damaged", "").With(next...)
+		c = critical(DataDamaged, "", notSafe+"some data of "+vault+" may be damaged", next...)
 		c.Wait = waitIf(f.Verdict() == status.VerdictDoubtful && f.awaitsAnswers() && !st.Depleted)
 	}
 	return c
@@ -97,15 +97,15 @@ func (f Facts) unreadable(next remedy.Plan) concern.Concern {
 	from := f.goneFrom()
 	switch {
 	case st.Gone == 0 && (f.awaitsAnswers() || st.Report.LostCount > 0):
-		c := critical(DataOutOfReach, "", data+" cannot be read now", "").With(next...)
+		c := critical(DataOutOfReach, "", data+" cannot be read now", next...)
 		c.Wait = waitIf(f.awaitsAnswers())
 		return c
 	case st.Gone > 0 && !st.IsLost():
-		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+", but "+InCopy(st), "").With(next...)
+		return critical(DataOutOfReach, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+", but "+InCopy(st), next...)
 	case f.hasUncountedCopy():
-		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), "").With(next...)
+		return critical(DataLost, "", data+" is gone from "+cmp.Or(from, f.either("the nodes", "the disks"))+prose.Mark(len(st.Rescue.From) > 0, ", but "+InCopy(st)), next...)
 	}
-	return critical(DataLost, "", data+" is lost"+prose.Mark(from != "", ": it is gone from "+from)+prose.Mark(len(st.Rescue.From) > 0, "; "+InCopy(st)), "").With(next...)
+	return critical(DataLost, "", data+" is lost"+prose.Mark(from != "", ": it is gone from "+from)+prose.Mark(len(st.Rescue.From) > 0, "; "+InCopy(st)), next...)
 }
 
 func (f Facts) hasUncountedCopy() bool {
@@ -146,7 +146,7 @@ func (f Facts) atRisk(next remedy.Plan) concern.Concern {
 		text = vault + " lacks spare data, and " + failure.Text(doubt)
 	}
 	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible")+
-		prose.Mark(st.StoppedByChange(), ", because a change of the vault was interrupted"), "").With(next...)
+		prose.Mark(st.StoppedByChange(), ", because a change of the vault was interrupted")).With(next...)
 	c.Wait = waitIf(!st.Depleted && st.Voters.MayLose() >= 0 && (f.awaitsAnswers() || len(st.Lacking()) == 0 && st.AcceptsBackups() && !f.lacksRoom()))
 	return c
 }
@@ -166,7 +166,7 @@ func (f Facts) whyNoBackups() string {
 
 func (f Facts) unknown(next remedy.Plan) concern.Concern {
 	findings := f.Status.Findings(f.Standing)
-	c := critical(Blind, "", "", "").With(next...)
+	c := critical(Blind, "", "", next...)
 	c.Wait = concern.Patience
 	switch {
 	case DoubtsBuckets(findings):
@@ -189,10 +189,10 @@ func (f Facts) unknown(next remedy.Plan) concern.Concern {
 // bucketsHidden is the lasting verdict of a device that may not read. It must not hide that backups have stopped.
 func (f Facts) bucketsHidden(c concern.Concern) concern.Concern {
 	if f.Status.AcceptsBackups() && f.Status.Buckets.LacksKey {
-		return warning(BucketsHidden, "", c.Subject, HintNewestKey)
+		return warning(BucketsHidden, "", c.Subject, HintNewestKey())
 	}
 	if f.Status.AcceptsBackups() {
-		return warning(BucketsHidden, "", c.Subject, "").With(c.Plan()...)
+		return warning(BucketsHidden, "", c.Subject, c.Plan()...)
 	}
 	c.Kind, c.Wait = NoBackups, waitIf(f.awaitsAnswers())
 	return c

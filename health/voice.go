@@ -6,7 +6,7 @@ import (
 
 	"holdfast/health/newstext"
 	"holdfast/internal/concern"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
 )
 
@@ -49,7 +49,7 @@ func (f Facts) WithNames(c concern.Concern) concern.Concern {
 		switch {
 		case friend.Name == "", c.Kind == OffsiteMoved: // that step has the new address for the kit
 		case c.Key == friend.ID:
-			c.Next = strings.ReplaceAll(c.Next, shell.Quote(friend.Address), shell.Quote(friend.Name))
+			c = c.Each(func(line remedy.Command) remedy.Command { return line.Replace(friend.Address, friend.Name) })
 		}
 	}
 	return c
@@ -67,11 +67,11 @@ func (f Facts) withPlacesNamed(c concern.Concern) concern.Concern {
 	c.Subject = "the paper kit lacks " + strings.Join(places, " and ")
 	switch several := len(places) > 1; {
 	case several && hasFriend:
-		c.Next = "write them there, with the address from holdfast offsite list --verbose, then: holdfast vault paper --noted"
+		c = c.With(remedy.Stepf("write them there, with the address from %v, then: %v", remedy.Command{"offsite", "list", "--verbose"}, remedy.Command{"vault", "paper", "--noted"}))
 	case several:
-		c.Next = "write them there, then: holdfast vault paper --noted"
+		c = c.With(remedy.Stepf("write them there, then: %v", remedy.Command{"vault", "paper", "--noted"}))
 	case hasFriend:
-		c.Next = "copy it from holdfast offsite list --verbose, then: holdfast vault paper --noted"
+		c = c.With(remedy.Stepf("copy it from %v, then: %v", remedy.Command{"offsite", "list", "--verbose"}, remedy.Command{"vault", "paper", "--noted"}))
 	}
 	return c
 }

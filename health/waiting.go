@@ -15,7 +15,9 @@ import (
 // This file holds the steps of a change of operators that has to wait. Each says where the owner is, and when the next is due.
 
 // HintAppoint requests the first guardians, once they are invited and verified.
-const HintAppoint = "holdfast vault change --add-guardian NAME --add-guardian NAME --phrase-file KIT"
+func HintAppoint() remedy.Command {
+	return remedy.Command{"vault", "change", "--add-guardian", "NAME", "--add-guardian", "NAME", "--phrase-file", "KIT"}
+}
 
 // The remedies that change a vault's operators.
 const (
@@ -49,17 +51,17 @@ func NextWhileWaiting(ch ledger.Charter, p holders.Pending, command remedy.Comma
 	}
 	switch {
 	case p.Request == "" && len(ch.Guardians) == 0:
-		return remedy.Remedy{Kind: AppointGuardians, Text: fmt.Sprintf(
-			"the change needs guardians, which takes three steps with the kit and at least %s; step 1: the owner invites two or more "+
-				"with holdfast guardian invite NAME, and then runs: %s; a new vault needs no wait: %s", cooling, HintAppoint, HintMove)}
+		return remedy.Stepf("the change needs guardians, which takes three steps with the kit and at least %s; step 1: the owner invites two or more "+
+			"with %v, and then runs: %v; a new vault needs no wait: %v",
+			cooling, remedy.Command{"guardian", "invite", "NAME"}, HintAppoint(), HintMove()).As(AppointGuardians)
 	case p.Appoints != nil:
 		return remedy.Remedy{Kind: whenDue, Command: situation.ChangeVault(fmt.Sprintf("%.8s", p.Request)), Text: fmt.Sprintf(
-			"step 1 of 3 is done: %s are requested as guardians; step 2 is due %s: {command}, which then names step 3", prose.Some(p.Appoints), dueText(p))}
+			"step 1 of 3 is done: %s are requested as guardians; step 2 is due %s: "+remedy.Here+", which then names step 3", prose.Some(p.Appoints), dueText(p))}
 	case p.Request == "":
 		return ownerRuns(command).After("the guardians must approve the change, and the last step is due " + cooling + " after that; to request it, ")
 	case p.Missing > 0:
 		return remedy.Remedy{Kind: AwaitApproval, Command: remedy.Command{"guardian", "approve", fmt.Sprintf("%.8s", p.Request)}, Text: fmt.Sprintf(
-			"the change is requested, and %s: {command}; the last step is the owner's, at most %s after that", newstext.WhoMustApprove(p.Missing, p.Undecided), cooling)}
+			"the change is requested, and %s: "+remedy.Here+"; the last step is the owner's, at most %s after that", newstext.WhoMustApprove(p.Missing, p.Undecided), cooling)}
 	}
 	return remedy.Remedy{Kind: whenDue, Text: "the change is approved; the last step is due " + dueText(p), Command: command}
 }

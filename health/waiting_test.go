@@ -21,13 +21,13 @@ func TestEachStepOfADepartureSaysWhatIsDue(t *testing.T) {
 		pending   holders.Pending
 		want, not string
 	}{
-		{false, holders.Pending{}, "step 1: the owner invites", health.HintFollow},
+		{false, holders.Pending{}, "step 1: the owner invites", health.HintFollow().String()},
 		{false, holders.Pending{Request: "0123456789", Appoints: first, Due: due}, "step 2 is due on " + typed.FormatTime(due), "invites"},
 		{false, holders.Pending{Request: "0123456789", Appoints: first, Passed: true}, "due now: holdfast vault change 01234567 ", "invites"},
-		{true, holders.Pending{}, "to request it, the owner runs: " + health.HintFollow, "invites"},
-		{true, holders.Pending{Request: "0123456789", Missing: 2, Undecided: first}, "Anna and Ben must approve it", health.HintFollow},
-		{true, holders.Pending{Request: "0123456789", Due: due}, "due on " + typed.FormatTime(due) + ": " + health.HintFollow, "must approve"},
-		{true, holders.Pending{Request: "0123456789", Due: due, Passed: true}, "due now: " + health.HintFollow, "must approve"},
+		{true, holders.Pending{}, "to request it, the owner runs: " + health.HintFollow().String(), "invites"},
+		{true, holders.Pending{Request: "0123456789", Missing: 2, Undecided: first}, "Anna and Ben must approve it", health.HintFollow().String()},
+		{true, holders.Pending{Request: "0123456789", Due: due}, "due on " + typed.FormatTime(due) + ": " + health.HintFollow().String(), "must approve"},
+		{true, holders.Pending{Request: "0123456789", Due: due, Passed: true}, "due now: " + health.HintFollow().String(), "must approve"},
 	} {
 		ch := healthtest.Healthy().Charter
 		if !c.guarded {
@@ -35,7 +35,7 @@ func TestEachStepOfADepartureSaysWhatIsDue(t *testing.T) {
 		}
 		r := &holders.Remedy{Steps: []holders.Step{{}}, Closed: true, Waits: true, Unguarded: !c.guarded, Pending: c.pending}
 		got := health.EndNotice{{Kind: holders.EndDeparture, Remedy: r}}.Next(ch)
-		if !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
+		if !strings.Contains(got.String(), c.want) || strings.Contains(got.String(), c.not) {
 			t.Errorf("with %+v the step is %q; want %q and no %q", c.pending, got, c.want, c.not)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/node/peers"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
@@ -33,8 +34,11 @@ func (n *Node) advertise(context.Context) error {
 // What the operator of the only open node is told.
 const (
 	textSoleEntrance = "this is the only node with an open port; if its address changes, the others cannot find it"
-	hintSoleEntrance = "give it a host name that follows its address, as from dynamic DNS: holdfast node hostname NAME --dir DIR"
 )
+
+func hintSoleEntrance() remedy.Remedy {
+	return remedy.Stepf("give it a host name that follows its address, as from dynamic DNS: %v", remedy.Command{"node", "hostname", "NAME", "--dir", "DIR"})
+}
 
 // isSoleEntrance reports whether all other nodes are reached through this one, which has no host name.
 func (n *Node) isSoleEntrance() bool {
@@ -49,6 +53,6 @@ func ofEntrance(s Status) []Alert {
 	if !s.Reach.SoleEntrance {
 		return nil
 	}
-	text := textSoleEntrance + "; holdfast node hostname NAME prevents that"
-	return []Alert{{Severity: Info, Category: "network", about: "entrance", Text: text}}
+	next := remedy.Stepf("%v prevents that", remedy.Command{"node", "hostname", "NAME"})
+	return []Alert{{Severity: Info, Category: "network", about: "entrance", Text: textSoleEntrance, Remedy: next}}
 }

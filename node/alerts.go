@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/internal/webpage"
 	"holdfast/node/clock"
 	"holdfast/node/nodeconfig"
@@ -37,6 +38,8 @@ type Alert struct {
 	Hint     string    `json:"hint,omitempty"`
 	Detail   string    `json:"detail,omitempty"` // the error or the addresses behind it
 	Since    time.Time `json:"since"`
+
+	Remedy remedy.Remedy `json:"remedy,omitzero"` // the step that hint words
 
 	about string        // which of several, where there can be: a volume, or a file's fault
 	wait  time.Duration // before a route is told, if it may end by itself
@@ -94,7 +97,7 @@ func (a *alarms) date(list []Alert, now time.Time) []Alert {
 		if _, ok := a.since[key]; !ok {
 			a.since[key] = now.UTC()
 		}
-		one.Since = a.since[key]
+		one.Since, one.Hint = a.since[key], one.Remedy.String()
 		out = append(out, one)
 	}
 	maps.DeleteFunc(a.since, func(key string, _ time.Time) bool { return !standing[key] })
@@ -139,11 +142,13 @@ func (s Severity) rank() int { return slices.Index([]Severity{Critical, Warning,
 func ofState(s Status) (list []Alert) {
 	switch s.State {
 	case StatePaused:
-		list = append(list, Alert{Severity: Critical, Category: "volume", Text: "the node stores and serves nothing while its main volume is paused: " + volume.CauseOf(s.why), Hint: volume.AdviceOn(s.why), Detail: s.Reason})
+		list = append(list, Alert{Severity: Critical, Category: "volume", Text: "the node stores and serves nothing while its main volume is paused: " + volume.CauseOf(s.why), Remedy: volume.AdviceOn(s.why), Detail: s.Reason})
 	case StateDraining:
-		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node is moving its data to other nodes, " + s.Reason, Hint: "to stop the drain, run holdfast node drain --cancel"})
+		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node is moving its data to other nodes, " + s.Reason, Remedy: remedy.Stepf("to stop the drain, run %v",
+			remedy.Command{"node", "drain", "--cancel"})})
 	case StateAway:
-		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node has announced that it is away, " + s.Reason, Hint: "run holdfast node resume when it is back"})
+		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node has announced that it is away, " + s.Reason, Remedy: remedy.Stepf("run %v when it is back",
+			remedy.Command{"node", "resume"})})
 	}
 	if s.Doubt != "" {
 		list = append(list, ofDoubt(cmp.Or(s.doubt, errors.New(s.Doubt))))
@@ -158,15 +163,14 @@ func ofDoubt(doubt error) Alert {
 	}
 	return Alert{
 		Severity: Critical, Category: "clock", Text: doubt.Error(),
-		Hint: "correct this machine's clock and enable a time service (NTP); " + next +
-			"; until then the node approves no deletion and erases nothing",
+		Remedy: remedy.Stepf("correct this machine's clock and enable a time service (NTP); %s; until then the node approves no deletion and erases nothing", next),
 	}
 }
 
 func ofPolicyFile(err error) Alert {
 	one := Alert{
 		Severity: Warning, Category: "configuration", about: err.Error(), Text: "a file in the node's folder cannot be used", Detail: err.Error(),
-		Hint: "correct the file; until then the node uses the last valid version. holdfast node doctor shows the fault",
+		Remedy: remedy.Stepf("correct the file; until then the node uses the last valid version. %v shows the fault", remedy.Command{"node", "doctor"}),
 	}
 	for _, known := range []error{policy.ErrAllow, policy.ErrRoster} {
 		if errors.Is(err, known) {
@@ -179,17 +183,17 @@ func ofPolicyFile(err error) Alert {
 func ofDisk(s Status) (list []Alert) {
 	for _, v := range s.Volumes {
 		if v.Damaged > 0 {
-			list = append(list, Alert{Severity: Warning, Category: "disk", about: v.Name, Text: fmt.Sprintf("volume %s has put %s of corrupt data into quarantine", v.Name, webpage.Size(v.Damaged)), Hint: "check the disk's health; you may delete the quarantined files"})
+			list = append(list, Alert{Severity: Warning, Category: "disk", about: v.Name, Text: fmt.Sprintf("volume %s has put %s of corrupt data into quarantine", v.Name, webpage.Size(v.Damaged)), Remedy: remedy.Stepf("check the disk's health; you may delete the quarantined files")})
 		}
 		if v.State == volume.StatePaused && s.State != StatePaused {
-			one := Alert{Severity: Warning, Category: "volume", about: v.Name, Text: fmt.Sprintf("volume %s is paused by its operator", v.Name), Hint: volume.AdviceOnOther(v.Err)}
+			one := Alert{Severity: Warning, Category: "volume", about: v.Name, Text: fmt.Sprintf("volume %s is paused by its operator", v.Name), Remedy: volume.AdviceOnOther(v.Err)}
 			if v.Err != nil {
 				one.Text, one.Detail = fmt.Sprintf("volume %s is paused: %s", v.Name, volume.CauseOf(v.Err)), v.Reason
 			}
 			list = append(list, one)
 		}
 		if v.Fault != "" && v.State != volume.StatePaused {
-			one := Alert{Severity: Warning, Category: "disk", about: v.Name + " takes no writes", Text: fmt.Sprintf("volume %s accepts no new data: %s", v.Name, volume.CauseOf(v.Err)), Hint: volume.AdviceOn(v.Err), Detail: v.Fault}
+			one := Alert{Severity: Warning, Category: "disk", about: v.Name + " takes no writes", Text: fmt.Sprintf("volume %s accepts no new data: %s", v.Name, volume.CauseOf(v.Err)), Remedy: volume.AdviceOn(v.Err), Detail: v.Fault}
 			if v.Name == nodeconfig.MainVolume {
 				one.Severity = Critical // the ledgers are there
 			}
@@ -207,7 +211,9 @@ func ofDisk(s Status) (list []Alert) {
 // alert and for doctor whether the capacity or the disk is the limit.
 func oversized(diskFree, room int64) bool { return diskFree-volume.ReservedBytes < room }
 
-const hintOversized = "free some space on the disk, or lower the volume's capacity with holdfast node volume resize"
+func hintOversized() remedy.Remedy {
+	return remedy.Stepf("free some space on the disk, or lower the volume's capacity with %v", remedy.Command{"node", "volume", "resize"})
+}
 
 func hasRoom(v volume.Status) bool {
 	return v.State == volume.StateServing && v.Free >= v.Capacity/spaceLow
@@ -220,18 +226,18 @@ func ofSpace(v volume.Status, all []volume.Status) []Alert {
 	}
 	one := Alert{
 		Severity: Warning, Category: "space", about: v.Name, Text: fmt.Sprintf("volume %s has only %s of %s free", v.Name, webpage.Size(v.Free), webpage.Size(v.Capacity)),
-		Hint: moreSpace(v) + "; a full node still keeps and serves its data",
+		Remedy: remedy.Stepf("%v; a full node still keeps and serves its data", moreSpace(v)),
 	}
 	switch {
 	case oversized(v.DiskFree, v.Capacity-v.Used):
-		one.Text, one.Hint = one.Text+", because its disk has less room than its capacity offers", hintOversized
+		one.Text, one.Remedy = one.Text+", because its disk has less room than its capacity offers", hintOversized()
 	case v.Fault != "":
-		one.Hint = "correct the fault of its disk, which takes no writes"
+		one.Remedy = remedy.Stepf("correct the fault of its disk, which takes no writes")
 	case !slices.ContainsFunc(all, hasRoom):
 	case v.Name == nodeconfig.MainVolume:
-		one.Hint = "it takes all new writes to buckets, so move its data to the other volumes: holdfast node volume drain main"
+		one.Remedy = remedy.Stepf("it takes all new writes to buckets, so move its data to the other volumes: %v main", remedy.Command{"node", "volume", "drain"})
 	default:
-		one.Severity, one.Hint = Info, "new data goes to the other volumes"
+		one.Severity, one.Remedy = Info, remedy.Stepf("new data goes to the other volumes")
 	}
 	return []Alert{one}
 }
@@ -245,7 +251,7 @@ func ofQuota(bytes int64) []Alert {
 	if bytes == 0 || bytes >= leastQuota {
 		return nil
 	}
-	return []Alert{{Severity: Warning, Category: "configuration", about: "vault_quota", Text: fmt.Sprintf("vault_quota in node.toml is %d bytes: no vault can store anything here", bytes), Hint: fmt.Sprintf("write a unit, as \"%dGB\"; to refuse new vaults, set vaults = \"listed\"", bytes)}}
+	return []Alert{{Severity: Warning, Category: "configuration", about: "vault_quota", Text: fmt.Sprintf("vault_quota in node.toml is %d bytes: no vault can store anything here", bytes), Remedy: remedy.Stepf("write a unit, as \"%dGB\"; to refuse new vaults, set vaults = \"listed\"", bytes)}}
 }
 
 func (n *Node) ofCopies() []Alert {
@@ -255,7 +261,7 @@ func (n *Node) ofCopies() []Alert {
 	}
 	return []Alert{{
 		Severity: Critical, Category: "copy", Text: "another process runs with this node's key, so the node accepts no new data until one of them is stopped", Detail: "the other one is at " + at,
-		Hint: "shut the copy down permanently; if you need two nodes, create the second with holdfast node init",
+		Remedy: remedy.Stepf("shut the copy down permanently; if you need two nodes, create the second with %v", remedy.Command{"node", "init"}),
 	}}
 }
 
@@ -269,7 +275,7 @@ func (n *Node) ofRoster(now time.Time) []Alert {
 	if err == nil {
 		return ofRosterEnd(n.policy.AdmittedUntil(), now)
 	}
-	return []Alert{{Severity: Critical, Category: "roster", Text: "the list of operators (`roster` in node.toml) does not admit this operator, so the other nodes refuse this one", Detail: err.Error(), Hint: "ask the list's maintainer to add this operator, then copy the new list here too"}}
+	return []Alert{{Severity: Critical, Category: "roster", Text: "the list of operators (`roster` in node.toml) does not admit this operator, so the other nodes refuse this one", Detail: err.Error(), Remedy: remedy.Stepf("ask the list's maintainer to add this operator, then copy the new list here too")}}
 }
 
 // ofConfig says that node.toml has been changed since the node was started, or cannot be used.
@@ -279,7 +285,8 @@ func (n *Node) ofConfig() []Alert {
 	}
 	current := n.volumes.WhileUnchanged(func() { n.written.Reload() })
 	if err := n.written.Err(); err != nil {
-		return []Alert{{Severity: Warning, Category: "configuration", about: nodeconfig.ConfigName, Text: nodeconfig.ErrConfig.Error(), Detail: err.Error(), Hint: "correct node.toml before the next start; until then the node uses the settings it started with. holdfast node doctor shows the fault"}}
+		return []Alert{{Severity: Warning, Category: "configuration", about: nodeconfig.ConfigName, Text: nodeconfig.ErrConfig.Error(), Detail: err.Error(), Remedy: remedy.Stepf("correct node.toml before the next start; until then the node uses the settings it started with. %v shows the fault",
+			remedy.Command{"node", "doctor"})}}
 	}
 	keys := nodeconfig.ChangedKeys(n.written.Get(), n.config, current)
 	if len(keys) == 0 {
@@ -287,6 +294,6 @@ func (n *Node) ofConfig() []Alert {
 	}
 	return []Alert{{
 		Severity: Warning, Category: "configuration", about: nodeconfig.ConfigName, wait: aloneFor, // the restart usually follows
-		Text: fmt.Sprintf("node.toml has been changed since the node was started: %s", strings.Join(keys, ", ")), Hint: "restart the node to apply the change",
+		Text: fmt.Sprintf("node.toml has been changed since the node was started: %s", strings.Join(keys, ", ")), Remedy: remedy.Stepf("restart the node to apply the change"),
 	}}
 }

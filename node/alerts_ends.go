@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/node/policy"
 )
@@ -13,8 +14,10 @@ import (
 // expiresSoon is how long before it an end that takes the node out of service is critical.
 const expiresSoon = 7 * 24 * time.Hour
 
-const hintRenew = "renew it while the node runs: holdfast operator certify --key FILE --dir DIR; " +
-	"if the operator's key is kept offline, begin with holdfast node request --dir DIR --out node.req"
+func hintRenew() remedy.Remedy {
+	return remedy.Stepf("renew it while the node runs: %v; if the operator's key is kept offline, begin with %v",
+		remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"}, remedy.Command{"node", "request", "--dir", "DIR", "--out", "node.req"})
+}
 
 func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
@@ -29,7 +32,7 @@ func ofCertificate(s Status, now time.Time) []Alert {
 	if !ledger.NoticeDue(s.Expires, now) {
 		return nil
 	}
-	one := Alert{Severity: severityOfEnd(s.Expires, now), Category: "certificate", Hint: hintRenew}
+	one := Alert{Severity: severityOfEnd(s.Expires, now), Category: "certificate", Remedy: hintRenew()}
 	if now.Before(s.Expires) {
 		one.Text = fmt.Sprintf("the certificate expires on %s: the node then receives no backups and no repairs", day(s.Expires))
 	} else {
@@ -46,8 +49,8 @@ func ofRosterEnd(end, now time.Time) []Alert {
 	}
 	return []Alert{{
 		Severity: severityOfEnd(end, now), Category: "roster", about: "until",
-		Text: fmt.Sprintf("the list of operators (`roster` in node.toml) admits this operator only until %s: the other nodes then refuse this one", day(end)),
-		Hint: "ask the list's maintainer to move or remove until, then copy the new list here too",
+		Text:   fmt.Sprintf("the list of operators (`roster` in node.toml) admits this operator only until %s: the other nodes then refuse this one", day(end)),
+		Remedy: remedy.Stepf("ask the list's maintainer to move or remove until, then copy the new list here too"),
 	}}
 }
 
@@ -58,11 +61,8 @@ const mostAllowanceAlerts = 8
 func ofAllowances(ending []policy.Allowance, now time.Time) []Alert {
 	var ahead, past []Alert
 	for _, a := range ending {
-		quota := ""
-		if a.Quota > 0 {
-			quota = fmt.Sprintf(" --quota %dB", a.Quota)
-		}
-		one := Alert{Category: "allowance", about: a.Vault.String(), Hint: fmt.Sprintf("to go on: holdfast node allow %s%s --until 1y --dir DIR", a.Vault, quota)}
+		allow := remedy.Command{"node", "allow", a.Vault.String()}.WithIf(a.Quota > 0, "--quota", fmt.Sprintf("%dB", a.Quota))
+		one := Alert{Category: "allowance", about: a.Vault.String(), Remedy: remedy.Stepf("to go on: %v", allow.With("--until", "1y", "--dir", "DIR"))}
 		if now.Before(a.Until) {
 			one.Severity, one.Text = Warning, fmt.Sprintf("the space for vault %s ends on %s: the node then takes none of its backups", a.Vault, day(a.Until))
 			ahead = append(ahead, one)
@@ -75,7 +75,7 @@ func ofAllowances(ending []policy.Allowance, now time.Time) []Alert {
 	if more := len(all) - mostAllowanceAlerts; more > 0 {
 		all = append(all[:mostAllowanceAlerts], Alert{
 			Severity: all[mostAllowanceAlerts].Severity, Category: "allowance", about: "more",
-			Text: fmt.Sprintf("the space for %d more vaults ends soon or has ended", more), Hint: "list them with holdfast node allow --dir DIR",
+			Text: fmt.Sprintf("the space for %d more vaults ends soon or has ended", more), Remedy: remedy.Stepf("list them with %v", remedy.Command{"node", "allow", "--dir", "DIR"}),
 		})
 	}
 	return all
@@ -85,7 +85,7 @@ func ofAllowances(ending []policy.Allowance, now time.Time) []Alert {
 func examineAllowances(alerts []Alert) (found []Finding) {
 	for _, a := range alerts {
 		if a.Severity != Info {
-			found = append(found, dubious(checkAllowance, a.Hint, "%s", a.Text))
+			found = append(found, dubious(checkAllowance, a.Remedy, "%s", a.Text))
 		}
 	}
 	return found

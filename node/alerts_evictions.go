@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/node/evict"
 )
@@ -24,7 +25,7 @@ func (n *Node) ofEvictions(now time.Time) (all []Alert) {
 	if err := own.Damage(); err != nil {
 		all = append(all, Alert{
 			Severity: Warning, Text: "the list of evictions cannot be read, so this node keeps all vaults", Detail: err.Error(),
-			Hint: "give each notice again: holdfast node evict VAULT --dir DIR",
+			Remedy: remedy.Stepf("give each notice again: %v", remedy.Command{"node", "evict", "VAULT", "--dir", "DIR"}),
 		})
 	}
 	for _, r := range own.All() {
@@ -39,7 +40,7 @@ func (n *Node) ofEvictions(now time.Time) (all []Alert) {
 	if more := len(all) - mostEvictionAlerts; more > 0 {
 		all = append(all[:mostEvictionAlerts], Alert{
 			Severity: all[mostEvictionAlerts].Severity, about: "more", ownersToEnd: true,
-			Text: fmt.Sprintf("%d more evictions concern this node", more), Hint: "list them with holdfast node evict --dir DIR",
+			Text: fmt.Sprintf("%d more evictions concern this node", more), Remedy: remedy.Stepf("list them with %v", remedy.Command{"node", "evict", "--dir", "DIR"}),
 		})
 	}
 	for i := range all {
@@ -49,12 +50,12 @@ func (n *Node) ofEvictions(now time.Time) (all []Alert) {
 }
 
 func ofOwnEviction(r evict.Record, now time.Time) []Alert {
-	command := fmt.Sprintf("holdfast node evict %s --dir DIR", r.Vault)
-	one := Alert{Severity: Info, about: r.Vault.String() + " " + string(r.Stage), Hint: "to keep the vault: " + command + " --cancel"}
+	command := remedy.Command{"node", "evict", r.Vault.String(), "--dir", "DIR"}
+	one := Alert{Severity: Info, about: r.Vault.String() + " " + string(r.Stage), Remedy: remedy.Stepf("to keep the vault: %v", command.With("--cancel"))}
 	switch {
 	case r.Stage == evict.StageNotice && r.Due(now):
 		one.Severity, one.Text = Warning, fmt.Sprintf("the notice for vault %s has ended, and its data stays until you confirm", r.Vault)
-		one.Hint = "to free its space: " + command + " --confirm"
+		one.Remedy = remedy.Stepf("to free its space: %v", command.With("--confirm"))
 	case r.Stage == evict.StageNotice:
 		one.Text = fmt.Sprintf("the notice for vault %s ends on %s", r.Vault, day(r.Ends))
 	case r.Stage == evict.StageTrash:
@@ -62,7 +63,7 @@ func ofOwnEviction(r evict.Record, now time.Time) []Alert {
 	case r.Stage == evict.StageCancelled:
 		one.Severity, one.ownersToEnd = Warning, true
 		one.Text = fmt.Sprintf("vault %s is in use: a new backup or commit cancelled its eviction on %s", r.Vault, day(r.Since))
-		one.Hint = "to end this message: " + command + " --cancel"
+		one.Remedy = remedy.Stepf("to end this message: %v", command.With("--cancel"))
 	default:
 		return nil
 	}
@@ -72,13 +73,13 @@ func ofOwnEviction(r evict.Record, now time.Time) []Alert {
 func ofHeardEviction(r evict.Report, now time.Time) Alert {
 	one := Alert{
 		Severity: Warning, about: r.Vault.String() + " " + r.Node.String(), ownersToEnd: true,
-		Text: fmt.Sprintf("operator %s has given notice for vault %s, and may erase its part of the data from %s", r.Name, r.Vault, day(r.Notice.End())),
-		Hint: "tell the vault's owner, whose next backup cancels the notice",
+		Text:   fmt.Sprintf("operator %s has given notice for vault %s, and may erase its part of the data from %s", r.Name, r.Vault, day(r.Notice.End())),
+		Remedy: remedy.Stepf("tell the vault's owner, whose next backup cancels the notice"),
 	}
 	if r.Notice.Evicted {
 		one.about += " evicted"
 		one.Text = fmt.Sprintf("operator %s evicted vault %s on %s", r.Name, r.Vault, day(r.Notice.End()))
-		one.Hint = fmt.Sprintf("tell the vault's owner; if it is abandoned, you can evict it too: holdfast node evict %s --dir DIR", r.Vault)
+		one.Remedy = remedy.Stepf("tell the vault's owner; if it is abandoned, you can evict it too: %v", remedy.Command{"node", "evict", r.Vault.String(), "--dir", "DIR"})
 	}
 	if r.Notice.Evicted && now.Sub(r.Notice.End()) > ledger.Notice {
 		one.Severity = Info // the alert about the margin says whether it still matters

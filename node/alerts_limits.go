@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
 	"holdfast/node/volume"
@@ -68,16 +69,18 @@ func ofLimits(s Status) (list []Alert) {
 		if l.ratio() < 0.9 {
 			continue
 		}
-		hint := "list the vaults to accept with holdfast node allow VAULT, and set vaults = \"listed\" in node.toml"
+		hint := remedy.Stepf("list the vaults to accept with %v, and set vaults = \"listed\" in node.toml", remedy.Command{"node", "allow", "VAULT"})
 		switch l.What {
 		case limitEntries:
-			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked; holdfast vault move gives the data a new vault"
+			hint = remedy.Stepf("tell the vault's owner: %v shows whether one device adds too much and should be revoked; %v gives the data a new vault",
+				remedy.Command{"vault", "device", "list"}, remedy.Command{"vault", "move"})
 		case limitBytes:
-			hint = "raise the quota or the capacity: a vault's records do not shrink. Beyond the capacity this node soon stops voting, except in vaults listed with holdfast node allow. Twice the node's memory counts as a capacity too"
+			hint = remedy.Stepf("raise the quota or the capacity: a vault's records do not shrink. Beyond the capacity this node soon stops voting, except in vaults listed with %v. Twice the node's memory counts as a capacity too",
+				remedy.Command{"node", "allow"})
 		case limitLanes:
-			hint = "tell its owner: new machines will need a new vault, which holdfast vault move makes; enrolled machines keep working"
+			hint = remedy.Stepf("tell its owner: new machines will need a new vault, which %v makes; enrolled machines keep working", remedy.Command{"vault", "move"})
 		}
-		list = append(list, Alert{Severity: Warning, Category: "limits", about: l.What, Text: fmt.Sprintf("the node has used %d of %d of its limit on %s", l.Used, l.Most, cmp.Or(inWords[l.What], l.What)), Hint: hint})
+		list = append(list, Alert{Severity: Warning, Category: "limits", about: l.What, Text: fmt.Sprintf("the node has used %d of %d of its limit on %s", l.Used, l.Most, cmp.Or(inWords[l.What], l.What)), Remedy: hint})
 	}
 	return list
 }

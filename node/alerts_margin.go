@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/network/addressbook"
 	"holdfast/placement/margin"
 )
@@ -62,23 +63,25 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	down, leaving, voteless := namesOfLost(worst.lost, hostsOf(nodes))
 	one.Text += prose.Mark(len(down) > 0, "; down: "+prose.Some(down)) + prose.Mark(len(leaving) > 0, "; leaving: "+prose.Some(leaving)) +
 		prose.Mark(len(voteless) > 0, "; without votes: "+prose.Some(voteless)) + prose.Mark(len(worst.lost) == 0, "; spare data stays missing")
-	one.Hint = "tell the vault's owner" + prose.Mark(worst.owner != "", ", "+worst.owner+",") + " to run " + worst.Mend.Command()
+	one.Remedy = remedy.Stepf("tell the vault's owner%s to run %v", prose.Mark(worst.owner != "", ", "+worst.owner+","), worst.Mend.Command())
 	if worst.Mend == margin.Admit {
-		one.Hint = "admit its rebuilt server or a newcomer with holdfast network admit NAME; holdfast network status shows whose admission is missing"
+		one.Remedy = remedy.Stepf("admit its rebuilt server or a newcomer with %v; %v shows who waits for admission",
+			remedy.Command{"network", "admit", "NAME"}, remedy.Command{"network", "status"})
 	}
 	if worst.Mend == margin.Renew {
-		one.Hint = unlessSuperseded(vaults) + one.Hint
+		one.Remedy = remedy.Stepf("%v%v", unlessSuperseded(vaults), one.Remedy)
 	} else if len(down) > 0 {
-		one.Hint = "if what is down does not come back, " + one.Hint
+		one.Remedy = remedy.Stepf("if what is down does not come back, %v", one.Remedy)
 	}
 	if worst.BackupsStopAfter == 0 || worst.DataGoneAfter <= 1 {
-		one.Hint += "; if the owner is silent, each remaining operator can copy the vault's encrypted data to another disk, for a later recovery: " +
-			"holdfast node export " + vaults[0].Vault + " --to FOLDER --dir DIR"
+		one.Remedy = remedy.Stepf("%v; if the owner is silent, each remaining operator can copy the vault's encrypted data to another disk, for a later recovery: %v",
+			one.Remedy, remedy.Command{"node", "export", vaults[0].Vault, "--to", "FOLDER", "--dir", "DIR"})
 	}
 	if len(vaults) > 1 {
 		others := slices.DeleteFunc(distinct(owners), func(name string) bool { return name == "" || name == worst.owner })
 		one.Text += "; the margin is also reduced in " + prose.Plural(len(vaults)-1, "other vault")
-		one.Hint += prose.Mark(len(others) > 0, "; also tell "+prose.Some(others)) + "; holdfast node status --json --dir DIR has every vault's margin"
+		one.Remedy = remedy.Stepf("%v%s; %v has every vault's margin",
+			one.Remedy, prose.Mark(len(others) > 0, "; also tell "+prose.Some(others)), remedy.Command{"node", "status", "--json", "--dir", "DIR"})
 	}
 	cause := ident.SumRaw(fmt.Append(nil, one.Severity, distinct(causes))).Hex()[:16]
 	one.occasion = fmt.Sprint(cause, "/", now.Unix()/int64(remindOfMargin.Seconds()))

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -18,6 +16,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
@@ -177,14 +176,17 @@ func (n *notifier) concerns(s Status) (all []concern.Concern) {
 		if a.Severity == Info {
 			continue
 		}
-		next := strings.ReplaceAll(cmp.Or(a.Hint, "holdfast node doctor --dir DIR"), "--dir DIR", "--dir "+shell.Quote(n.dir))
+		next := a.Remedy
+		if next.IsZero() {
+			next = remedy.Command{"node", "doctor", "--dir", "DIR"}.Step()
+		}
 		if a.ownersToEnd { // an owner who has moved to a new vault never will
 			a.Severity = Severity(concern.Note)
 		}
 		all = append(all, concern.Concern{
 			Kind: concern.Kind(a.Category), Key: ident.SumRaw([]byte(a.about)).Hex()[:16], Severity: concern.Severity(a.Severity),
-			Subject: notify.Redact(a.Text), Next: next, Wait: a.wait, Occasion: a.occasion,
-		})
+			Subject: notify.Redact(a.Text), Wait: a.wait, Occasion: a.occasion,
+		}.With(next.Each(n.withFolder)))
 	}
 	return all
 }
@@ -242,17 +244,17 @@ func ExamineRoutes(ctx context.Context, dir string) (found []Finding) {
 	keys, noKeys := identity.ReadKeys(dir)
 	n, refused := newNotifier(dir, c.Notify, keys)
 	if err := errors.Join(unread, noKeys, refused); err != nil {
-		return []Finding{bad(check, hint, "%v", err)}
+		return []Finding{bad(check, remedy.Remedy{Text: hint}, "%v", err)}
 	}
 	if n == nil {
-		return []Finding{bad(check, "add a [notify] table with mail, webhook or exec", "node.toml has no route for alerts")}
+		return []Finding{bad(check, remedy.Stepf("add a [notify] table with mail, webhook or exec"), "node.toml has no route for alerts")}
 	}
 	now := time.Now()
 	m := n.message(alertMessage{ID: fmt.Sprint("node_test/", now.UnixMilli()), Kind: "node_test", Message: "test message of node " + n.name + "; nothing to do"}, now)
 	routes, untested := n.config.TestRoutes(n.shell)
 	for _, r := range routes {
 		if err := r.Send(ctx, m); err != nil {
-			found = append(found, bad(check, hint, "%v", err))
+			found = append(found, bad(check, remedy.Remedy{Text: hint}, "%v", err))
 		} else {
 			found = append(found, good(check, "%s has accepted a test message", r.Label))
 		}
@@ -261,4 +263,13 @@ func ExamineRoutes(ctx context.Context, dir string) (found []Finding) {
 		found = append(found, skipped(check, "%s is not called: the monitor would take a test for a result", url))
 	}
 	return found
+}
+
+// withFolder puts the node's folder in the place of --dir DIR.
+func (n *notifier) withFolder(c remedy.Command) remedy.Command {
+	at := slices.Index(c, "--dir")
+	if at < 0 || !slices.Equal(c[at:min(at+2, len(c))], []string{"--dir", "DIR"}) {
+		return c
+	}
+	return slices.Replace(slices.Clone(c), at+1, at+2, n.dir)
 }

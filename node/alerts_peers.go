@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
 )
@@ -13,8 +14,10 @@ import (
 // This file holds when an operator is told that the other nodes do not answer, or refuse this one.
 
 // hintCutOff is for a node without a bootstrap address. The others may be behind routers, and only they can connect.
-const hintCutOff = "check this machine's network connection, and whether the other nodes run; if this machine has a new address, " +
-	"send the others the line that holdfast node address --dir DIR prints: they paste it into holdfast network mend"
+func hintCutOff() remedy.Remedy {
+	return remedy.Stepf("check this machine's network connection, and whether the other nodes run; if this machine has a new address, send the others the line that %v prints: they paste it into %v",
+		remedy.Command{"node", "address", "--dir", "DIR"}, remedy.Command{"network", "mend"})
+}
 
 // othersBootstrap returns the bootstrap addresses without the node's own.
 func (n *Node) othersBootstrap() []string {
@@ -40,12 +43,12 @@ func (n *Node) lonely(s Status) []Alert {
 	if min(n.alarms.timeAlone(s.Peers == 0 && n.expectsOthers(s), now), now.Sub(s.Started)) < aloneFor {
 		return nil
 	}
-	hint := hintCutOff
+	hint := hintCutOff()
 	if len(n.othersBootstrap()) > 0 {
-		hint = "run holdfast node doctor --dir DIR to find the cause; if the others have new addresses, " +
-			"run \"node address\" on one of them, and paste its line into holdfast network mend --dir DIR"
+		hint = remedy.Stepf("run %v to find the cause; if the others have new addresses, run \"node address\" on one of them, and paste its line into %v",
+			remedy.Command{"node", "doctor", "--dir", "DIR"}, remedy.Command{"network", "mend", "--dir", "DIR"})
 	}
-	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Hint: hint}}
+	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Remedy: hint}}
 }
 
 // timeAlone notes whether the node is alone, and returns how long ago it last was not.
@@ -65,7 +68,7 @@ func ofNetwork(s Status, lonely []Alert) []Alert {
 	}
 	why := causeOfRefusal(s.refusal)
 	return []Alert{{
-		Severity: Critical, Category: "network", Hint: why.hint, Detail: s.refusal,
+		Severity: Critical, Category: "network", Remedy: why.hint, Detail: s.refusal,
 		Text: fmt.Sprintf("%d of %d other nodes refuse this one: %s", s.refusals, s.refusals+s.Peers, why.text),
 		wait: settleTime, // a newcomer is refused until the list of participants has reached the others
 	}}

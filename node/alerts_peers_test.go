@@ -1,12 +1,14 @@
 package node
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/node/identity"
 	"holdfast/node/volume"
 )
@@ -31,12 +33,12 @@ func TestNodeIsAloneOnlyAfterTenMinutesWithoutItsPeers(t *testing.T) {
 
 func TestDoctorLeavesOutNoAlert(t *testing.T) {
 	t.Parallel()
-	found := withAlerts([]Finding{good(checkConfig, "valid"), dubious(checkPeers, "", "none answers")}, []Alert{
+	found := withAlerts([]Finding{good(checkConfig, "valid"), dubious(checkPeers, remedy.Remedy{}, "none answers")}, []Alert{
 		{Severity: Critical, Category: "network"}, {Severity: Warning, Category: "configuration"},
 		{Severity: Critical, Category: "volume"}, {Severity: Info, Category: "state"}, {Severity: Critical, Category: categoryMargin},
 	})
 	want := []Finding{{Check: checkConfig, Result: Dubious}, {Check: "volume", Result: Bad}, {Check: categoryMargin, Result: Dubious}}
-	if !slices.Equal(found[2:], want) {
+	if !reflect.DeepEqual(found[2:], want) {
 		t.Errorf("%+v", found)
 	}
 }

@@ -1,5 +1,7 @@
 package node
 
+import "holdfast/internal/remedy"
+
 // recordsFull is how full the store of the DHT's records may be before an operator is told.
 const recordsFull = 0.9
 
@@ -17,6 +19,6 @@ func ofRecords(stored float64) []Alert {
 	}
 	return []Alert{{
 		Severity: Info, Category: "network", about: "records", Text: "the DHT record store is nearly full: records of the operators that have the most here are not kept",
-		Hint: "nothing is lost, as other nodes keep the records too; if one operator publishes far too many, remove it from the network",
+		Remedy: remedy.Stepf("nothing is lost, as other nodes keep the records too; if one operator publishes far too many, remove it from the network"),
 	}}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/identity"
@@ -130,7 +131,7 @@ func TestWayIn(t *testing.T) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
-	if Worst([]Finding{good("a", ""), dubious("b", "", ""), skipped("c", "")}) != Dubious || Worst([]Finding{dubious("b", "", ""), bad("d", "", "")}) != Bad {
+	if Worst([]Finding{good("a", ""), dubious("b", remedy.Remedy{}, ""), skipped("c", "")}) != Dubious || Worst([]Finding{dubious("b", remedy.Remedy{}, ""), bad("d", remedy.Remedy{}, "")}) != Bad {
 		t.Error("the worst of several")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/internal/remedy"
 	"holdfast/internal/webpage"
 	"holdfast/node/volume"
 )
@@ -27,34 +28,34 @@ func ofKeptRoom(s Status) []Alert {
 		Severity: Warning, Category: "space", about: "kept room",
 		Text: fmt.Sprintf("%s uses the most of this node, %s, and may add only %s more; the rest is kept for participants that use less",
 			user.Label, webpage.Size(user.Bytes), webpage.Size(user.Left)),
-		Hint: moreSpace(s.Volumes...) + lessData(s),
+		Remedy: remedy.Stepf("%v%v", moreSpace(s.Volumes...), lessData(s)),
 	}}
 }
 
 // lessData ends a hint with the way to free what the largest user has stored. Only a vault with a quorum can delete.
-func lessData(s Status) string {
+func lessData(s Status) remedy.Remedy {
 	user := s.largest
 	canDelete := slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool {
 		hasQuorum := v.Report != nil && v.BackupsStopAfter > 0
 		return v.Vault == user.Vault.String() && hasQuorum
 	})
 	if canDelete && !user.Removed {
-		return "; or ask " + user.Label + " to delete old snapshots"
+		return remedy.Stepf("; or ask %s to delete old snapshots", user.Label)
 	}
-	return "; holdfast node usage shows which vaults take the space"
+	return remedy.Stepf("; %v shows which vaults take the space", remedy.Command{"node", "usage"})
 }
 
 // moreSpace names the cheapest way to more room: a larger offer if the disk of one of some volumes has room for it, and
 // otherwise another disk.
-func moreSpace(volumes ...volume.Status) string {
+func moreSpace(volumes ...volume.Status) remedy.Remedy {
 	const megabyte = 1_000_000
 	for _, v := range volumes {
 		now := max(v.Capacity, v.Used)
 		total := v.Used + min(2*now-v.Used, v.DiskFree-volume.ReservedBytes)
 		endsAlert := total-now > total/spaceLow
 		if v.State == volume.StateServing && v.Fault == "" && endsAlert {
-			return fmt.Sprintf("the disk has room, so raise the capacity: holdfast node volume resize %s --size %dMB", v.Name, total/megabyte)
+			return remedy.Stepf("the disk has room, so raise the capacity: %v", remedy.Command{"node", "volume", "resize", v.Name, "--size", fmt.Sprintf("%dMB", total/megabyte)})
 		}
 	}
-	return "add a disk: holdfast node volume add DIR --size SIZE"
+	return remedy.Stepf("add a disk: %v", remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"})
 }

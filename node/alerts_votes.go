@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/node/members"
 	"holdfast/node/volume"
@@ -60,25 +60,26 @@ func ofVotes(s Status) (list []Alert) {
 
 // ofVoter says which of the vaults comes closest to a standstill, and who can prevent it.
 func ofVoter(name string, vaults []VaultStatus) Alert {
-	const renew = "holdfast vault change --renew --phrase-file KIT gives the operators new vote keys"
+	renew := remedy.Stepf("%v gives the operators new vote keys", remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"})
 	worst := slices.MinFunc(vaults, func(a, b VaultStatus) int { return a.Voters.MayLose() - b.Voters.MayLose() })
 	v := worst.Voters
-	one := Alert{Severity: Warning, Category: "votes", about: name, Hint: "tell the vault's owner: " + renew, ownersToEnd: true}
+	one := Alert{Severity: Warning, Category: "votes", about: name, Remedy: remedy.Stepf("tell the vault's owner: %v", renew), ownersToEnd: true}
 	one.Text = cmp.Or(name, "this node") + " has lost its votes"
 	if len(vaults) > 1 {
 		one.Text += fmt.Sprintf(" in %d vaults", len(vaults))
-		one.Hint = "tell the vaults' owners: " + renew + ". holdfast node status --json --dir DIR marks these vaults with \"voters\""
+		one.Remedy = remedy.Stepf("tell the vaults' owners: %v. %v marks these vaults with \"voters\"", renew, remedy.Command{"node", "status", "--json", "--dir", "DIR"})
 	}
 	needsOwner := func(v VaultStatus) bool { return !v.Voters.Follows || v.Voters.MayLose() < 0 }
 	if !slices.ContainsFunc(vaults, needsOwner) {
-		one.Hint = "a rebuilt server gets its vote again once the other operators have admitted it with holdfast network admit NAME; holdfast network status says who has not"
+		one.Remedy = remedy.Stepf("a rebuilt server gets its vote again once the other operators have admitted it with %v; %v says who has not",
+			remedy.Command{"network", "admit", "NAME"}, remedy.Command{"network", "status"})
 		one.ownersToEnd = false
 	}
 	if worst.Report != nil && worst.LacksQuorum() {
-		one.Hint = "the vault lacks a quorum for new vote keys; tell the vault's owner to run holdfast status"
+		one.Remedy = remedy.Stepf("the vault lacks a quorum for new vote keys; tell the vault's owner to run %v", remedy.Command{"status"})
 	}
 	if name == thisNode {
-		one.Hint = unlessSuperseded(vaults) + one.Hint
+		one.Remedy = remedy.Stepf("%v%v", unlessSuperseded(vaults), one.Remedy)
 	}
 	one.Text += fmt.Sprintf(": %d of %d operators of vault %s have lost their votes (%s), and ",
 		len(v.Lost), v.Members, worst.Vault, strings.Join(v.Lost, ", "))
@@ -94,16 +95,16 @@ func ofVoter(name string, vaults []VaultStatus) Alert {
 }
 
 // unlessSuperseded begins a hint that renews votes, because a renewal could hand them back to a server that was replaced.
-func unlessSuperseded(vaults []VaultStatus) string {
-	return prose.Mark(slices.ContainsFunc(vaults, func(v VaultStatus) bool { return v.mayBeSuperseded }),
-		"if this server was rebuilt from its saved keys on another machine, that one has the votes, "+
-			"so stop this one for good: holdfast node service remove --dir DIR; otherwise ")
+func unlessSuperseded(vaults []VaultStatus) remedy.Remedy {
+	stop := remedy.Stepf("that one has the votes, so stop this one for good: %v; otherwise ", remedy.Command{"node", "service", "remove", "--dir", "DIR"})
+	mayBe := slices.ContainsFunc(vaults, func(v VaultStatus) bool { return v.mayBeSuperseded })
+	return stop.When("if this server was rebuilt from its saved keys on another machine").OnlyIf(mayBe)
 }
 
 // examineVotes finds what its alerts say, and nothing where no member has lost its votes.
 func examineVotes(s Status) (found []Finding) {
 	for _, a := range ofVotes(s) {
-		found = append(found, dubious(checkVotes, a.Hint, "%s", a.Text))
+		found = append(found, dubious(checkVotes, a.Remedy, "%s", a.Text))
 	}
 	return found
 }

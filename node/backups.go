@@ -114,7 +114,7 @@ func ofBackups(r *backupwatch.Report, isSeat bool) (list []Alert) {
 		return nil
 	}
 	for _, p := range r.Participants {
-		one := Alert{Category: categoryBackups, about: p.Fingerprint, Hint: p.Next()}
+		one := Alert{Category: categoryBackups, about: p.Fingerprint, Remedy: p.Next()}
 		last := "; the last one that this node has seen is of " + prose.StampText(p.LastBackup)
 		switch p.State {
 		case backupwatch.Missed:

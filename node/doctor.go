@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/clock"
@@ -34,18 +35,26 @@ type Finding struct {
 	Result Result `json:"result"`
 	Text   string `json:"text"`
 	Hint   string `json:"hint,omitempty"`
+
+	Remedy remedy.Remedy `json:"remedy,omitzero"` // the step that hint words
+}
+
+// With returns the finding with a step.
+func (f Finding) With(step remedy.Remedy) Finding {
+	f.Remedy, f.Hint = step, step.String()
+	return f
 }
 
 func good(check, format string, args ...any) Finding {
 	return Finding{Check: check, Result: Good, Text: fmt.Sprintf(format, args...)}
 }
 
-func dubious(check, hint, format string, args ...any) Finding {
-	return Finding{Check: check, Result: Dubious, Text: fmt.Sprintf(format, args...), Hint: hint}
+func dubious(check string, hint remedy.Remedy, format string, args ...any) Finding {
+	return Finding{Check: check, Result: Dubious, Text: fmt.Sprintf(format, args...)}.With(hint)
 }
 
-func bad(check, hint, format string, args ...any) Finding {
-	return Finding{Check: check, Result: Bad, Text: fmt.Sprintf(format, args...), Hint: hint}
+func bad(check string, hint remedy.Remedy, format string, args ...any) Finding {
+	return Finding{Check: check, Result: Bad, Text: fmt.Sprintf(format, args...)}.With(hint)
 }
 
 func skipped(check, format string, args ...any) Finding {
@@ -78,12 +87,13 @@ func Examine(ctx context.Context, dir string, now time.Time) ([]Finding, error) 
 		return nil, err
 	}
 	if err != nil {
-		return []Finding{bad(checkConfig, "correct node.toml", "%v", err)}, nil
+		return []Finding{bad(checkConfig, remedy.Stepf("correct node.toml"), "%v", err)}, nil
 	}
-	found := []Finding{dubious(checkRunning, "start its service, or run holdfast node run --dir DIR", "the node is not running"), good(checkConfig, "node.toml is valid")}
+	found := []Finding{dubious(checkRunning, remedy.Stepf("start its service, or run %v",
+		remedy.Command{"node", "run", "--dir", "DIR"}), "the node is not running"), good(checkConfig, "node.toml is valid")}
 	cert, _, err := identity.ReadCertificate(dir)
 	if err != nil {
-		return append(found, bad(checkCertificate, "ask the operator for one: holdfast node request --dir DIR --out node.req", "%v", err)), nil
+		return append(found, bad(checkCertificate, remedy.Stepf("ask the operator for one: %v", remedy.Command{"node", "request", "--dir", "DIR", "--out", "node.req"}), "%v", err)), nil
 	}
 	found = append(found, examineCertificate(cert, c, now), examineRoster(dir, c, cert, now))
 	found = append(found, skipped(checkClock, "clocks can be compared only while the node runs"))
@@ -107,7 +117,7 @@ func (n *Node) examine(ctx context.Context) []Finding {
 	found = append(found, examineAllowances(ofAllowances(n.policy.Ending(now), now))...)
 	found = append(found, examineVotes(s)...)
 	for _, a := range n.ofCopies() {
-		found = append(found, bad(checkCopy, a.Hint, "%s; %s", a.Text, a.Detail))
+		found = append(found, bad(checkCopy, a.Remedy, "%s; %s", a.Text, a.Detail))
 	}
 	return withAlerts(append(found, network...), s.Alerts)
 }
@@ -123,9 +133,9 @@ func withAlerts(found []Finding, alerts []Alert) []Finding {
 		switch {
 		case a.Severity == Info, slices.ContainsFunc(checked, covers):
 		case a.Severity == Critical && a.Category != categoryMargin: // a vault's margin is no fault of this node
-			found = append(found, bad(a.Category, a.Hint, "%s", a.Text))
+			found = append(found, bad(a.Category, a.Remedy, "%s", a.Text))
 		default:
-			found = append(found, dubious(a.Category, a.Hint, "%s", a.Text))
+			found = append(found, dubious(a.Category, a.Remedy, "%s", a.Text))
 		}
 	}
 	return found
@@ -143,13 +153,13 @@ func (n *Node) offered(ctx context.Context) func(v nodeconfig.VolumeConfig) int6
 // examineFiles says whether what the operator has changed since the start can be used.
 func (n *Node) examineFiles() Finding {
 	if errs := n.policy.Errors(); len(errs) > 0 {
-		return bad(checkConfig, "correct the file; until then the node uses the last valid version", "%v", errors.Join(errs...))
+		return bad(checkConfig, remedy.Stepf("correct the file; until then the node uses the last valid version"), "%v", errors.Join(errs...))
 	}
 	if _, err := nodeconfig.ReadConfig(n.dir); err != nil {
-		return bad(checkConfig, "correct node.toml before the next start", "%v", err)
+		return bad(checkConfig, remedy.Stepf("correct node.toml before the next start"), "%v", err)
 	}
 	if changed := n.ofConfig(); len(changed) > 0 {
-		return dubious(checkConfig, changed[0].Hint, "%s", changed[0].Text)
+		return dubious(checkConfig, changed[0].Remedy, "%s", changed[0].Text)
 	}
 	return good(checkConfig, "node.toml and the other configuration files are valid")
 }
@@ -158,15 +168,15 @@ func examineCertificate(cert ledger.NodeCertificate, c nodeconfig.Config, now ti
 	left := ledger.Time(cert.Expires).Sub(now)
 	switch {
 	case left <= 0:
-		return bad(checkCertificate, hintRenew, "certificate %d expired on %s: the node receives no backups and no repairs", cert.Serial, day(ledger.Time(cert.Expires)))
+		return bad(checkCertificate, hintRenew(), "certificate %d expired on %s: the node receives no backups and no repairs", cert.Serial, day(ledger.Time(cert.Expires)))
 	case cert.ValidAt(now) != nil:
-		return bad(checkCertificate, hintRenew, "certificate %d is not valid at this time; it ends on %s", cert.Serial, ledger.Time(cert.Expires).UTC().Format(time.DateOnly))
+		return bad(checkCertificate, hintRenew(), "certificate %d is not valid at this time; it ends on %s", cert.Serial, ledger.Time(cert.Expires).UTC().Format(time.DateOnly))
 	case cert.Network != c.Network:
-		return bad(checkCertificate, hintRenew, "the certificate is for network %s, and node.toml says %s", cert.Network, c.Network)
+		return bad(checkCertificate, hintRenew(), "the certificate is for network %s, and node.toml says %s", cert.Network, c.Network)
 	case left < ledger.Notice:
-		return dubious(checkCertificate, hintRenew, "certificate %d ends in %d days", cert.Serial, int(left.Hours()/24))
+		return dubious(checkCertificate, hintRenew(), "certificate %d ends in %d days", cert.Serial, int(left.Hours()/24))
 	case typed.Place(cert.Zone) != typed.Place(c.Zone):
-		return dubious(checkCertificate, "correct node.toml, or request a new certificate", "the certificate says zone %q and node.toml says %q; the certificate takes precedence", cert.Zone, c.Zone)
+		return dubious(checkCertificate, remedy.Stepf("correct node.toml, or request a new certificate"), "the certificate says zone %q and node.toml says %q; the certificate takes precedence", cert.Zone, c.Zone)
 	}
 	return good(checkCertificate, "certificate %d of operator %s, zone %s, is valid for %d days", cert.Serial, cert.Name, cert.Zone, int(left.Hours()/24))
 }
@@ -177,13 +187,13 @@ func examineRoster(dir string, c nodeconfig.Config, cert ledger.NodeCertificate,
 	}
 	r, err := policy.ReadAdmission(policy.RosterPath(dir, c))
 	if err != nil {
-		return bad(checkRoster, "correct the roster", "%v", err)
+		return bad(checkRoster, remedy.Stepf("correct the roster"), "%v", err)
 	}
 	if err := r.Admit(cert, now); err != nil {
-		return bad(checkRoster, "other nodes with the same roster will refuse this one", "%v", err)
+		return bad(checkRoster, remedy.Stepf("other nodes with the same roster will refuse this one"), "%v", err)
 	}
 	if ends := ofRosterEnd(r.Until(cert.Operator), now); len(ends) > 0 {
-		return dubious(checkRoster, ends[0].Hint, "%s", ends[0].Text)
+		return dubious(checkRoster, ends[0].Remedy, "%s", ends[0].Text)
 	}
 	return good(checkRoster, "%d operators are admitted, %s among them", r.Len(), cert.Name)
 }
@@ -192,13 +202,13 @@ func (n *Node) examineClock() Finding {
 	count, skew := n.neighbours.Seen()
 	if doubt := n.clock.Doubt(); doubt != nil {
 		a := ofDoubt(doubt)
-		return bad(checkClock, a.Hint, "%s", a.Text)
+		return bad(checkClock, a.Remedy, "%s", a.Text)
 	}
 	if count == 0 {
 		return skipped(checkClock, "no other node has reported its time")
 	}
 	if skew.Abs() > clock.Tolerance/10 {
-		return dubious(checkClock, "enable a time service (NTP)", "the clock differs by %v from the median of %d other nodes", -skew.Round(time.Second), count)
+		return dubious(checkClock, remedy.Stepf("enable a time service (NTP)"), "the clock differs by %v from the median of %d other nodes", -skew.Round(time.Second), count)
 	}
 	return good(checkClock, "within %v of the median of %d other nodes", skew.Abs().Round(time.Millisecond), count)
 }

@@ -64,7 +64,7 @@ func examineDisk(ctx context.Context, folder string, room int64, ifLost remedy.R
 		if errors.Is(err, disk.ErrMarker) {
 			return []Finding{bad(checkDisk, volume.AdviceOn(err), "the volume's marker is damaged: %v", err)}
 		}
-		return []Finding{bad(checkDisk, remedy.Plan{{Text: "mount the disk"}, ifLost}.String(), "the volume is missing: %v", err)}
+		return []Finding{bad(checkDisk, remedy.Stepf("%v", remedy.Plan{{Text: "mount the disk"}, ifLost}), "the volume is missing: %v", err)}
 	}
 	if inodes := volume.InodesOnDisk(folder); inodes < volume.ReservedInodes {
 		return []Finding{bad(checkDisk, volume.AdviceOn(diskfault.ErrNoInodes), "the file system has %d inodes free: no more files can be created", inodes), examineFsync(ctx, folder)}
@@ -77,7 +77,7 @@ func judgeInodes(free, needed int64) []Finding {
 	if free < volume.ReservedInodes || free >= needed {
 		return nil
 	}
-	return []Finding{dubious(checkDisk, "list the vaults with holdfast node allow VAULT, or use a file system with more inodes",
+	return []Finding{dubious(checkDisk, remedy.Stepf("list the vaults with %v, or use a file system with more inodes", remedy.Command{"node", "allow", "VAULT"}),
 		"the file system has %d inodes free, and unlisted vaults need %d", free, needed)}
 }
 
@@ -86,7 +86,7 @@ func examineSpace(s Status) (found []Finding) {
 	for _, v := range s.Volumes {
 		low := ofSpace(v, s.Volumes)
 		if len(low) > 0 && low[0].Severity != Info && !oversized(v.DiskFree, v.Capacity-v.Used) {
-			found = append(found, dubious(checkDisk, low[0].Hint, "%s", low[0].Text))
+			found = append(found, dubious(checkDisk, low[0].Remedy, "%s", low[0].Text))
 		}
 	}
 	return found
@@ -95,11 +95,11 @@ func examineSpace(s Status) (found []Finding) {
 func judgeRoom(free, room int64) Finding {
 	switch {
 	case free == math.MaxInt64:
-		return dubious(checkDisk, "", "the volume is present; its file system does not report free space")
+		return dubious(checkDisk, remedy.Remedy{}, "the volume is present; its file system does not report free space")
 	case free < volume.ReservedBytes:
-		return bad(checkDisk, "free some space: the ledgers and shard records need room to grow", "the file system has %d MiB free", free>>20)
+		return bad(checkDisk, remedy.Stepf("free some space: the ledgers and shard records need room to grow"), "the file system has %d MiB free", free>>20)
 	case oversized(free, room):
-		return dubious(checkDisk, hintOversized, "the file system has %d MiB free, but the volume's capacity needs %d MiB more", free>>20, (room+volume.ReservedBytes)>>20)
+		return dubious(checkDisk, hintOversized(), "the file system has %d MiB free, but the volume's capacity needs %d MiB more", free>>20, (room+volume.ReservedBytes)>>20)
 	}
 	return good(checkDisk, "the volume is present; its file system has %d MiB free", free>>20)
 }
@@ -129,9 +129,9 @@ func examineFsync(ctx context.Context, folder string) Finding {
 	median := took[len(took)/2]
 	switch {
 	case median > fsyncBad:
-		return bad(checkFsync, "check the disk: every shard write has this delay", "a small test write took %v", median.Round(time.Millisecond))
+		return bad(checkFsync, remedy.Stepf("check the disk: every shard write has this delay"), "a small test write took %v", median.Round(time.Millisecond))
 	case median > fsyncSlow:
-		return dubious(checkFsync, "every shard write has this delay; check whether another program is using the disk", "a small test write took %v", median.Round(time.Millisecond))
+		return dubious(checkFsync, remedy.Stepf("every shard write has this delay; check whether another program is using the disk"), "a small test write took %v", median.Round(time.Millisecond))
 	}
 	return good(checkFsync, "a small test write took %v", median.Round(10*time.Microsecond))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/remedy"
 	"holdfast/node/peers"
 	"holdfast/node/wayin"
 )
@@ -18,7 +19,7 @@ func (n *Node) examineNetwork(ctx context.Context) []Finding {
 	}
 	wayIn := n.examineWayIn(ctx)
 	if wayIn.Result == Bad && onlyLoopback(n.config.Listen) && len(n.config.Announce) == 0 {
-		wayIn = bad(checkDialBack, hintListen, "other nodes cannot connect, because the node listens only on loopback")
+		wayIn = bad(checkDialBack, remedy.Remedy{Text: hintListen}, "other nodes cannot connect, because the node listens only on loopback")
 	}
 	// A node that has greeted this one counts as answering until a request shows that it refuses it.
 	if refusals, _ := n.host.Refusals(); refusals > 0 && wayIn.Result == Skipped {
@@ -26,7 +27,7 @@ func (n *Node) examineNetwork(ctx context.Context) []Finding {
 	}
 	found := append(n.examinePeers(ctx, answering), wayIn)
 	if n.isSoleEntrance() {
-		found = append(found, dubious(checkPeers, hintSoleEntrance, "%s", textSoleEntrance))
+		found = append(found, dubious(checkPeers, hintSoleEntrance(), "%s", textSoleEntrance))
 	}
 	return found
 }
@@ -52,17 +53,17 @@ func (n *Node) askAfresh(ctx context.Context) wayin.Report {
 // examineWayIn asks nodes of different operators to dial this one.
 func (n *Node) examineWayIn(ctx context.Context) Finding {
 	if len(n.announcedPorts()) == 0 {
-		return bad(checkDialBack, "set `listen` in node.toml", "the node announces no address")
+		return bad(checkDialBack, remedy.Stepf("set `listen` in node.toml"), "the node announces no address")
 	}
 	r := n.askAfresh(ctx)
 	if r.State() == wayin.Relayed {
 		return good(checkDialBack, "%s", r)
 	}
 	if r.State() == wayin.Partly && r.Reached == r.Asked { // over IPv6
-		return dubious(checkDialBack, "ask an operator with IPv4, IPv6 and an open port to relay", "%s", r)
+		return dubious(checkDialBack, remedy.Stepf("ask an operator with IPv4, IPv6 and an open port to relay"), "%s", r)
 	}
 	if r.Elsewhere && r.Reached == 0 {
-		return bad(checkDialBack, "set `announce` in node.toml to the address that others can reach, or remove it", "%s", r.Why)
+		return bad(checkDialBack, remedy.Stepf("set `announce` in node.toml to the address that others can reach, or remove it"), "%s", r.Why)
 	}
 	if r.Confirmed && r.State() == wayin.Open {
 		return good(checkDialBack, "%s", r)
@@ -75,11 +76,11 @@ func judgeWayIn(reached, asked int, seen []string, why string, told []string) Fi
 	case asked == 0:
 		return skipped(checkDialBack, "no other node answered the request to dial back")
 	case reached == 0:
-		return bad(checkDialBack, "open the port in the firewall and router", "%d nodes see this one at %s and cannot connect to %s", asked, strings.Join(seen, ", "), why)
+		return bad(checkDialBack, remedy.Stepf("open the port in the firewall and router"), "%d nodes see this one at %s and cannot connect to %s", asked, strings.Join(seen, ", "), why)
 	case reached < asked:
-		return dubious(checkDialBack, "open the port in the firewall and router", "%d of %d nodes can connect; the others cannot connect to %s", reached, asked, why)
+		return dubious(checkDialBack, remedy.Stepf("open the port in the firewall and router"), "%d of %d nodes can connect; the others cannot connect to %s", reached, asked, why)
 	case !tells(told, seen):
-		return dubious(checkDialBack, "set `announce` in node.toml to the address that others can reach", "other nodes can connect at %s, but the node announces only %s", strings.Join(seen, ", "), strings.Join(peers.BareAddrs(told), ", "))
+		return dubious(checkDialBack, remedy.Stepf("set `announce` in node.toml to the address that others can reach"), "other nodes can connect at %s, but the node announces only %s", strings.Join(seen, ", "), strings.Join(peers.BareAddrs(told), ", "))
 	}
 	return good(checkDialBack, "%d nodes can connect at %s", reached, strings.Join(seen, ", "))
 }

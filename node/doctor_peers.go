@@ -9,18 +9,25 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/p2p"
 )
 
 // cause is why this node and another do not get together, with the remedy.
-type cause struct{ text, hint string }
+type cause struct {
+	text string
+	hint remedy.Remedy
+}
 
 const (
-	hintBootstrap = "ask that node's operator for the line of holdfast node address, and paste it into holdfast network mend --dir DIR"
 
 	// mostBootstrap limits the bootstrap addresses that doctor tries.
 	mostBootstrap = 8
 )
+
+func hintBootstrap() remedy.Remedy {
+	return remedy.Stepf("ask that node's operator for the line of %v, and paste it into %v", remedy.Command{"node", "address"}, remedy.Command{"network", "mend", "--dir", "DIR"})
+}
 
 // examinePeers says why no node answers, or why most refuse this one.
 func (n *Node) examinePeers(ctx context.Context, answering int) []Finding {
@@ -35,7 +42,7 @@ func (n *Node) examinePeers(ctx context.Context, answering int) []Finding {
 	case len(addrs) > 0:
 		return fan.Map(addrs[:min(len(addrs), mostBootstrap)], mostBootstrap, func(addr string) Finding { return n.examineBootstrap(ctx, addr) })
 	case n.expectsOthers(n.look(ctx)):
-		return []Finding{dubious(checkPeers, hintCutOff, "none of the nodes that this one has met answers now")}
+		return []Finding{dubious(checkPeers, hintCutOff(), "none of the nodes that this one has met answers now")}
 	}
 	return []Finding{skipped(checkPeers, "this is the network's first node, and the only one; other nodes join through its address")}
 }
@@ -45,7 +52,7 @@ func (n *Node) examineBootstrap(ctx context.Context, addr string) Finding {
 	bare, _, _ := strings.Cut(addr, "/p2p/")
 	there, network, err := visit(ctx, addr)
 	if err == nil && network != n.config.Network {
-		return bad(checkPeers, "use the address of a node of this network, or set this node up again with that name",
+		return bad(checkPeers, remedy.Stepf("use the address of a node of this network, or set this node up again with that name"),
 			"the node at %s belongs to network %q, and this one to %q", bare, network, n.config.Network)
 	}
 	if err == nil {
@@ -87,36 +94,38 @@ func causeOfFailure(err error) cause {
 		why := causeOfRefusal(text)
 		return cause{"it refuses this node: " + why.text, why.hint}
 	case errors.Is(err, p2p.ErrAdmission):
-		return cause{"this node does not admit its operator", "add that operator to this node's roster, or use another node's address"}
+		return cause{"this node does not admit its operator", remedy.Stepf("add that operator to this node's roster, or use another node's address")}
 	case errors.Is(err, p2p.ErrCertificate), errors.Is(err, p2p.ErrTwoOperators):
-		return cause{"its certificate is not valid", "check this machine's clock, and ask that node's operator to renew it"}
+		return cause{"its certificate is not valid", remedy.Stepf("check this machine's clock, and ask that node's operator to renew it")}
 	case strings.Contains(text, "peer id mismatch"):
-		return cause{"another node answers there than the one named after /p2p/", hintBootstrap}
+		return cause{"another node answers there than the one named after /p2p/", hintBootstrap()}
 	case strings.Contains(text, "refused"):
-		return cause{"nothing listens on that port", "start that node; if it runs, " + hintBootstrap}
+		return cause{"nothing listens on that port", remedy.Stepf("start that node; if it runs, %v", hintBootstrap())}
 	case strings.Contains(text, "negotiate"):
-		return cause{"the program on that port does not answer as a holdfast node", hintBootstrap}
+		return cause{"the program on that port does not answer as a holdfast node", hintBootstrap()}
 	case strings.Contains(text, "no good addresses"), strings.Contains(text, "no addresses"):
-		return cause{"the name does not resolve to a usable address", "check this machine's DNS, or " + hintBootstrap}
+		return cause{"the name does not resolve to a usable address", remedy.Stepf("check this machine's DNS, or %v", hintBootstrap())}
 	case strings.Contains(text, "network is unreachable"):
-		return cause{"this machine has no route to that address", "check this machine's network connection, or " + hintBootstrap}
+		return cause{"this machine has no route to that address", remedy.Stepf("check this machine's network connection, or %v", hintBootstrap())}
 	case errors.Is(err, p2p.ErrUnreachable):
-		return cause{"there is no answer", "check that the machine is on, and that its firewall and router pass the port; or " + hintBootstrap}
+		return cause{"there is no answer", remedy.Stepf("check that the machine is on, and that its firewall and router pass the port; or %v", hintBootstrap())}
 	}
-	return cause{fmt.Sprintf("%.200s", err.Error()), hintBootstrap}
+	return cause{fmt.Sprintf("%.200s", err.Error()), hintBootstrap()}
 }
 
 // causeOfRefusal sorts another node's refusal, which arrives as text, and repeats none of its words.
 func causeOfRefusal(said string) cause {
 	switch {
 	case strings.Contains(said, p2p.ErrAdmission.Error()):
-		return cause{"its operator is not admitted", "ask the other operators to admit this one, on the roster if the network has one"}
+		return cause{"its operator is not admitted", remedy.Stepf("ask the other operators to admit this one, on the roster if the network has one")}
 	case strings.Contains(said, p2p.ErrNetwork.Error()):
-		return cause{"it belongs to another network", "compare `network` and `bootstrap` in node.toml with those of the other nodes"}
+		return cause{"it belongs to another network", remedy.Stepf("compare `network` and `bootstrap` in node.toml with those of the other nodes")}
 	case strings.Contains(said, p2p.ErrTwoOperators.Error()):
-		return cause{"it was certified by another operator before", "certify the node with its first operator's key: holdfast operator certify --key FILE --dir DIR"}
+		return cause{"it was certified by another operator before", remedy.Stepf("certify the node with its first operator's key: %v",
+			remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"})}
 	case strings.Contains(said, p2p.ErrCertificate.Error()):
-		return cause{"its certificate is not accepted", "check this machine's clock, then renew the certificate: holdfast operator certify --key FILE --dir DIR"}
+		return cause{"its certificate is not accepted", remedy.Stepf("check this machine's clock, then renew the certificate: %v",
+			remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"})}
 	}
-	return cause{"the reason is not known to this version", "compare the nodes' versions"}
+	return cause{"the reason is not known to this version", remedy.Stepf("compare the nodes' versions")}
 }

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/sockets"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/peers"
@@ -84,9 +85,9 @@ func examinePorts(c nodeconfig.Config, stopped bool) Finding {
 	switch {
 	case strings.HasPrefix(c.Network, "test-"):
 	case onlyLoopback(c.Listen):
-		return dubious(checkPorts, hintListen, "%s can be reached only from this machine", all)
+		return dubious(checkPorts, remedy.Remedy{Text: hintListen}, "%s can be reached only from this machine", all)
 	case slices.ContainsFunc(c.Listen, func(addr string) bool { return strings.HasSuffix(addr, "/tcp/0") }):
-		return dubious(checkPorts, "choose a fixed port for `listen` in node.toml", "%s gets a different port at each start", all)
+		return dubious(checkPorts, remedy.Stepf("choose a fixed port for `listen` in node.toml"), "%s gets a different port at each start", all)
 	}
 	return good(checkPorts, "%s", all)
 }
@@ -99,11 +100,11 @@ func tryPort(key, addr string) Finding {
 	case err == nil:
 		return good(checkPorts, "%s is free", addr)
 	case errors.Is(err, syscall.EADDRINUSE):
-		return bad(checkPorts, "stop that program, or "+change, "another program listens on %s, so the node cannot start", addr)
+		return bad(checkPorts, remedy.Stepf("stop that program, or %s", change), "another program listens on %s, so the node cannot start", addr)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return bad(checkPorts, change+"; a router's address belongs in `announce`", "%s is not an address of this machine, so the node cannot start", addr)
+		return bad(checkPorts, remedy.Stepf("%s; a router's address belongs in `announce`", change), "%s is not an address of this machine, so the node cannot start", addr)
 	case errors.Is(err, syscall.EACCES):
-		return bad(checkPorts, change+" to a port above 1023", "this user may not listen on %s", addr)
+		return bad(checkPorts, remedy.Stepf("%s to a port above 1023", change), "this user may not listen on %s", addr)
 	}
-	return bad(checkPorts, change, "the node cannot listen on %s: %v", addr, err)
+	return bad(checkPorts, remedy.Remedy{Text: change}, "the node cannot listen on %s: %v", addr, err)
 }

@@ -2,7 +2,11 @@
 
 package node
 
-import "golang.org/x/sys/unix"
+import (
+	"golang.org/x/sys/unix"
+
+	"holdfast/internal/remedy"
+)
 
 // leastFiles is how many files and connections a node should be able to have open.
 const leastFiles = 4096
@@ -16,7 +20,7 @@ func examineLimits() Finding {
 		return skipped(checkLimits, "%v", err)
 	}
 	if l.Cur < leastFiles {
-		return dubious(checkLimits, "LimitNOFILE=65536 in the unit, or ulimit -n", "%d files may be open at once, below %d", l.Cur, leastFiles)
+		return dubious(checkLimits, remedy.Stepf("LimitNOFILE=65536 in the unit, or ulimit -n"), "%d files may be open at once, below %d", l.Cur, leastFiles)
 	}
 	return good(checkLimits, "%d files may be open at once", l.Cur)
 }

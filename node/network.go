@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/node/backupwatch"
 	"holdfast/node/members"
@@ -58,12 +59,12 @@ func (n *Node) ofParticipants() []Alert {
 	switch {
 	case l == nil:
 		alert.Severity, alert.Text = Critical, "the list of participants is damaged, so the node takes no new backups"
-		alert.Hint = "the node fetches the list as soon as it reaches another node of the network"
+		alert.Remedy = remedy.Stepf("the node fetches the list as soon as it reaches another node of the network")
 	case err != nil:
-		alert.Text, alert.Hint = "the list of participants cannot be saved, so the node admits no participant and no new vault", "make room on the disk of the node's folder"
+		alert.Text, alert.Remedy = "the list of participants cannot be saved, so the node admits no participant and no new vault", remedy.Stepf("make room on the disk of the node's folder")
 		alert.Detail = err.Error()
 	case errors.Is(l.CheckCurrent(n.speaker()), network.ErrRemoved):
-		alert.Text, alert.Hint = "the other operators have removed this one from the network", "keep the node running until it is empty: holdfast node drain"
+		alert.Text, alert.Remedy = "the other operators have removed this one from the network", remedy.Stepf("keep the node running until it is empty: %v", remedy.Command{"node", "drain"})
 	default:
 		return nil
 	}

@@ -51,7 +51,7 @@ func withNetwork(own sentence, worst backupwatch.Finding) sentence {
 	if !worst.NeedsPerson || !works {
 		return own
 	}
-	return sentence{classWatch, "The network needs attention: " + worst.Text + ". " + asSentence(worst.Next)}
+	return sentence{classWatch, "The network needs attention: " + worst.Text + ". " + asSentence(worst.Next.String())}
 }
 
 // shown is what the page is made of.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/remedy"
 	"holdfast/node/backupwatch"
 )
 
@@ -35,7 +36,7 @@ func TestSentence(t *testing.T) {
 }
 
 func TestPageBeginsWithTheNetworksTrouble(t *testing.T) {
-	down := backupwatch.Finding{Text: "2 of 5 operators cannot be reached", NeedsPerson: true, Next: "ask them"}
+	down := backupwatch.Finding{Text: "2 of 5 operators cannot be reached", NeedsPerson: true, Next: remedy.Stepf("ask them")}
 	calm, broken := sentence{classGood, "Nothing to do."}, sentence{classBad, "The disk is gone."}
 	if got := withNetwork(calm, down); got.Class != classWatch || !strings.Contains(got.Text, down.Text) {
 		t.Errorf("a healthy node: %v", got)

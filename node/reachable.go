@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/node/audit"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
@@ -100,13 +101,13 @@ func ofReach(s Status) []Alert {
 	if s.Reach.State != string(wayin.Shut) {
 		return nil
 	}
-	hint := "open the port in the firewall and router, or set `announce` in node.toml to the address that others can reach; holdfast node doctor tries again"
+	hint := remedy.Stepf("open the port in the firewall and router, or set `announce` in node.toml to the address that others can reach; %v tries again", remedy.Command{"node", "doctor"})
 	if s.Reach.Router == "" {
-		hint += "; `router = \"auto\"` in node.toml makes the node request port forwarding from the router"
+		hint = remedy.Stepf("%v; `router = \"auto\"` in node.toml makes the node request port forwarding from the router", hint)
 	}
 	return []Alert{{
 		Severity: Critical, Category: "network", about: "way in", Text: s.wayIn.ShutText(), wait: aloneFor, // a relay may be restarting
-		Hint:   hint + "; or ask an operator with an open port to set `relay = true`",
+		Remedy: remedy.Stepf("%v; or ask an operator with an open port to set `relay = true`", hint),
 		Detail: strings.Trim(s.wayIn.Why+"; "+s.Reach.Router, "; "),
 	}}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 )
@@ -33,7 +34,8 @@ func (s *Session) holdExposed(ctx context.Context) {
 	}
 	switch _, err := s.Hold(ctx, wanted); {
 	case errors.Is(err, ErrNoHolds):
-		s.Replica.Warn("routine expiry can delete objects that were stored without a hold; to protect them: holdfast vault change --upgrade --phrase-file KIT")
+		s.Replica.Warn("routine expiry can delete objects that were stored without a hold; to protect them: %v",
+			remedy.Command{"vault", "change", "--upgrade", "--phrase-file", "KIT"})
 	case err != nil && ctx.Err() == nil:
 		s.Replica.Warn("routine expiry can delete objects that were stored without a hold; the next command that writes tries to hold them again: %v", err)
 	}

@@ -9,7 +9,7 @@ import (
 	"holdfast/health"
 	"holdfast/health/lossalarm"
 	"holdfast/internal/language"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/follow"
@@ -135,10 +135,10 @@ func valuesOf(f overview.Facts, c overview.Concern) []any {
 		health.RunsOut: f.Ending, health.Eviction: f.Evicting, health.WeakRelays: f.Relayed, health.SoleEntrance: {f.Entrance},
 		health.SeatMoving: f.Handover.Moving, health.SeatSpare: f.Handover.Spare,
 	}[c.Kind]
-	command := c.Next
+	command := remedy.Remedy{Text: c.Next}
 	switch c.Kind {
 	case health.DumpMissing:
-		command = "holdfast config change " + name + " --without-dump " + shell.Quote(rest)
+		command = remedy.Command{"config", "change", name, "--without-dump", rest}.Step()
 	case health.NotScheduled:
 		command = health.HintSchedule(f.Idle, c.Key)
 	case health.MovedOut:
@@ -146,7 +146,7 @@ func valuesOf(f overview.Facts, c overview.Concern) []any {
 	case health.SeatSpare:
 		name = cmp.Or(names...)
 	}
-	return []any{"key", c.Key, "name", name, "rest", rest, "names", names, "relays", f.Relays, "command", wholeText(command)}
+	return []any{"key", c.Key, "name", name, "rest", rest, "names", names, "relays", f.Relays, "command", wholeText(command.String())}
 }
 
 // operatorRowsOf words what has happened to operators. What a closed network makes due is one row, whatever else it causes.

@@ -60,7 +60,7 @@ func failed(t *task, heard transcript, verdict phrase, err error) concern {
 	if m.Error.Code == "E_FAILED" { // its remedies are guesses, which the hint has
 		return concern{Tone: bad, Text: verdict, Next: cause}
 	}
-	c := withPlan(t.vault, concern{Tone: bad, Text: verdict}, m.Plan())
+	c := withPlan(t.vault, concern{Tone: bad, Text: verdict}, m.Remedies)
 	c.Next = cause.followedBy(c.Next)
 	return c
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"holdfast/bucket/roots"
@@ -82,7 +81,7 @@ func acceptLoss(_ context.Context, o *order) (report, error) {
 	}
 	args := []string{"loss", "accept", l.Newest}
 	if l.Bucket != "" {
-		args = append(args[:2], strings.Fields(lossalarm.BucketFlag(l.Bucket))...)
+		args = append(args[:2], lossalarm.BucketFlag(l.Bucket)...)
 	}
 	args = append(args, "--only", l.ID)
 	if o.get("always") != "" {

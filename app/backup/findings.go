@@ -1,12 +1,12 @@
 package backup
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
@@ -19,7 +19,7 @@ import (
 
 // Finding is such a warning.
 type Finding struct {
-	Text    string
+	Text    remedy.Remedy
 	LeftOut bool // it is about paths that the snapshot lacks
 }
 
@@ -35,11 +35,11 @@ func dropFindings(r Result) (all []Finding) {
 	more := r.Notes.Dropped.Count + r.Notes.Excluded.Count - len(drops)
 	drops = slices.DeleteFunc(drops, func(d archiver.Drop) bool { return slices.Contains(r.NewKeys, d.Path) }) // they have their own warning
 	for _, d := range drops[:min(len(drops), mostNamed)] {
-		all = append(all, Finding{fmt.Sprintf("%s is no longer backed up: %s", visible.Name(d.Path), visible.Text(d.Reason)), true})
+		all = append(all, Finding{remedy.Stepf("%s is no longer backed up: %s", visible.Name(d.Path), visible.Text(d.Reason)), true})
 	}
 	more += len(drops) - len(all)
 	if more > 0 {
-		all = append(all, Finding{fmt.Sprintf("%s dropped out of the backup too; --dry-run -v lists all that is left out", prose.Plural(more, "more path")), true})
+		all = append(all, Finding{remedy.Stepf("%s dropped out of the backup too; --dry-run -v lists all that is left out", prose.Plural(more, "more path")), true})
 	}
 	return all
 }
@@ -60,18 +60,19 @@ func alteredFindings(s *vault.Session, notes archiver.Notes) (all []Finding) {
 		if slices.Contains(rotten, path) {
 			cause = "no program has written it, so it may be damaged"
 		}
-		all = append(all, Finding{Text: fmt.Sprintf("%s has other bytes under the same size and date: %s; holdfast history lists its earlier versions", visible.Name(path), cause)})
+		all = append(all, Finding{Text: remedy.Stepf("%s has other bytes under the same size and date: %s; %v lists its earlier versions",
+			visible.Name(path), cause, remedy.Command{"history"})})
 	}
 	if more := len(paths) - len(all) + notes.AlteredMore; more > 0 && len(paths) > 0 {
-		all = append(all, Finding{Text: fmt.Sprintf("the bytes of %s differ in the same way; holdfast diff marks each with M?", prose.Plural(more, "more file"))})
+		all = append(all, Finding{Text: remedy.Stepf("the bytes of %s differ in the same way; %v marks each with M?", prose.Plural(more, "more file"), remedy.Command{"diff"})})
 	}
 	return all
 }
 
 func quoteFindings(s *vault.Session, notes archiver.Notes) (all []Finding) {
 	for _, path := range notYetNamed(s, namedQuoting, snapshot.Texts(notes.Quoting)) {
-		all = append(all, Finding{Text: fmt.Sprintf("%s is backed up, and has this vault's recovery words, so each machine that may read can take over the vault; "+
-			"take the words out of that file, and get new ones: holdfast vault move", visible.Name(path))})
+		all = append(all, Finding{Text: remedy.Stepf("%s is backed up, and has this vault's recovery words, so each machine that may read can take over the vault; take the words out of that file, and get new ones: %v",
+			visible.Name(path), remedy.Command{"vault", "move"})})
 	}
 	return all
 }

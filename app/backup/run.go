@@ -2,12 +2,12 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"path"
 	"path/filepath"
 
 	"holdfast/app/backup/servers"
 	"holdfast/health/lossalarm"
+	"holdfast/internal/remedy"
 	"holdfast/node/nodehost"
 	"holdfast/recovery/keptkit"
 	"holdfast/snapshot/archiver"
@@ -47,7 +47,7 @@ type Result struct {
 type Event interface{ event() }
 
 // Warning is what a person should know although the backup goes on, or has succeeded.
-type Warning struct{ Text string }
+type Warning struct{ Text remedy.Remedy }
 
 // Stalled names a mount that has not answered. It also comes before an error.
 type Stalled struct{ Path string }
@@ -61,7 +61,7 @@ func (req Request) emit(e Event) {
 	}
 }
 
-func (req Request) warn(format string, args ...any) { req.emit(Warning{fmt.Sprintf(format, args...)}) }
+func (req Request) warn(format string, args ...any) { req.emit(Warning{remedy.Stepf(format, args...)}) }
 
 // Run makes a snapshot in a session whose Begin has been called. An error says that there is none.
 func Run(ctx context.Context, s *vault.Session, req Request) (Result, error) {

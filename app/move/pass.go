@@ -12,6 +12,7 @@ import (
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
@@ -213,9 +214,8 @@ func (p *pass) carryPlan(ctx context.Context, plan *carry.Copy, to *vault.Sessio
 func (p *pass) passTags(ctx context.Context, plan *carry.Copy, to *vault.Session) error {
 	stale, err := plan.StaleTags(ctx)
 	for _, s := range stale {
-		to.Replica.Warn("snapshot %.8s was retagged after it was carried (added %q, removed %q); "+
-			"after the switch: holdfast tag %.8s with --add or --remove",
-			s.Source, s.Added, s.Removed, s.Copy)
+		to.Replica.Warn("snapshot %.8s was retagged after it was carried (added %q, removed %q); after the switch: %v with --add or --remove",
+			s.Source, s.Added, s.Removed, remedy.Command{"tag", fmt.Sprintf("%.8s", s.Copy)})
 	}
 	if err != nil {
 		to.Replica.Warn("the tags of earlier copies were not compared: %v", err)

@@ -28,7 +28,7 @@ func TestAnEndedGrantIsNamedUntilItIsRenewed(t *testing.T) {
 	var atStart *failure.LapseError
 	errors.As(err, &atStart)
 	for _, lapse := range []*failure.LapseError{g.Lapse(), atStart} {
-		if lapse == nil || !strings.Contains(lapse.Next, "vault device renew office ") {
+		if lapse == nil || !strings.Contains(lapse.Next.String(), "vault device renew office ") {
 			t.Fatalf("the lapse is %+v; opening: %v", lapse, err)
 		}
 	}

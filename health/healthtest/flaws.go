@@ -170,7 +170,7 @@ func Notes() []Flaw {
 			f.Idle = []resume.Idle{{Job: "orders", Machine: "web1", Before: jobs.Hourly(30)}}
 		}},
 		{health.NarrowSpread, "spread too narrowly", func(f *health.Facts) { f.Status.LawCount = 1 }},
-		{health.ChangeDue, health.HintFollow, func(f *health.Facts) {
+		{health.ChangeDue, health.HintFollow().String(), func(f *health.Facts) {
 			f.Closed, f.Due = true, append(f.Due, follow.Item{Operator: follow.Operator{Name: "books"}, Kind: follow.Arrives})
 		}},
 		{health.UnreadEvents, "2 unread events about machines, rules", func(f *health.Facts) {

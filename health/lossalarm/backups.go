@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
@@ -45,7 +46,8 @@ func InSource(l catalog.Loss) concern.Concern {
 	c := concern.Concern{Kind: SuddenLoss, Key: l.Before + visible.Text(string(l.Path)), Severity: concern.Critical}
 	if !l.Last.Link.CID.Defined() {
 		c.Subject = what + lastIsDeleted
-		c.Next = fmt.Sprintf("look for another in holdfast snapshots and holdfast trash list; then run: holdfast loss accept %.8s --only %s", name, l.ID())
+		c = c.With(remedy.Stepf("look for another in %v and %v", remedy.Command{"snapshots"}, remedy.Command{"trash", "list"}),
+			remedy.Stepf("then run: %v", acceptFor(name, l)))
 		return c
 	}
 	state, back := fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), "bring it back"
@@ -56,14 +58,19 @@ func InSource(l catalog.Loss) concern.Concern {
 	if last, newest := l.Last.Link.Entry, l.Newest.Link.Entry; last.Lane == newest.Lane && last.Source == newest.Source {
 		name = l.Last.ID() // it stays the same while the alarm lasts
 	}
-	c.Next = fmt.Sprintf("%s with: holdfast restore %.8s --target DIR; "+
-		"after that, or if this was intended: holdfast loss accept %.8s", back, l.Last.ID(), name)
+	restore := remedy.Command{"restore", fmt.Sprintf("%.8s", l.Last.ID()), "--target", "DIR"}
 	if !l.Last.Open { // this device may not read
-		c.Next = fmt.Sprintf("on a machine that may read, bring it back with: holdfast restore %.8s --target DIR; "+
-			"after that, or if this was intended, run on this machine: holdfast loss accept %.8[1]s", l.Last.ID())
+		return c.With(remedy.Stepf("on a machine that may read, bring it back with: %v", restore),
+			remedy.Stepf("run on this machine: %v", acceptFor(l.Last.ID(), l)).When(ifIntended))
 	}
-	c.Next += " --only " + l.ID()
-	return c
+	return c.With(remedy.Stepf("%s with: %v", back, restore), acceptFor(name, l).Step().When(ifIntended))
+}
+
+const ifIntended = "after that, or if this was intended"
+
+// acceptFor returns the command that accepts one loss, which it names by a snapshot.
+func acceptFor(snapshot string, l catalog.Loss) remedy.Command {
+	return remedy.Command{"loss", "accept", fmt.Sprintf("%.8s", snapshot), "--only", l.ID()}
 }
 
 // inVault is InSource, and knows of a snapshot that a move has not carried.
@@ -81,14 +88,13 @@ func inVault(s *vault.Session, l catalog.Loss) concern.Concern {
 	if slices.ContainsFunc(handed.Backups, func(b handover.Backup) bool { return b.Original == l.Before && len(b.Parts) > 0 }) {
 		where = "is in the old vault"
 	}
-	var lists []string
+	find, joint := remedy.Stepf("find it with:"), " "
 	for _, old := range behind {
-		lists = append(lists, "holdfast snapshots --vault "+old.Reader)
+		find = remedy.Stepf("%v%s%v", find, joint, remedy.Command{"snapshots", "--vault", old.Reader})
+		joint = ", or "
 	}
 	c.Subject = strings.TrimSuffix(c.Subject, lastIsDeleted) + "; the last snapshot before that " + where
-	c.Next = fmt.Sprintf("find it with: %s; after restoring it, or if this was intended: holdfast loss accept %.8s --only %s",
-		strings.Join(lists, ", or "), l.Newest.ID(), l.ID())
-	return c
+	return c.With(find, acceptFor(l.Newest.ID(), l).Step().When("after restoring it, or if this was intended"))
 }
 
 // OfBackups returns the concerns of kind SuddenLoss, as of the last Sync.
@@ -114,11 +120,11 @@ func WarnAfter(ctx context.Context, s *vault.Session, r backuprun.Result, warn f
 	}
 	losses, err := backuprun.Losses(ctx, s)
 	if err != nil {
-		warn("this source has suddenly lost data; snapshot %.8s is from before that; next: holdfast loss list", r.Snapshot.Losses[0].Before)
+		warn("this source has suddenly lost data; snapshot %.8s is from before that; next: %v", r.Snapshot.Losses[0].Before, remedy.Command{"loss", "list"})
 	}
 	for _, l := range losses {
 		if l.Newest.Link.CID == r.Final.Link.CID {
-			warn("%s", inVault(s, l))
+			warn("%v", inVault(s, l).Sentence())
 		}
 	}
 }
@@ -152,12 +158,11 @@ func OfForeign(rep *replica.Replica) ([]concern.Concern, error) {
 	if len(foreign) > 1 {
 		what += " and " + plural(int64(len(foreign)-1), "later one")
 	}
-	return []concern.Concern{{
+	return []concern.Concern{concern.Concern{
 		Kind: ForeignSnapshot, Key: first.CID.Hex(), Severity: concern.Critical,
 		Subject: "another machine has used this machine's key to store " + what + "; keep rules on this machine count only its own, " +
 			"but those on another machine count them all until the device is revoked",
-		Next: fmt.Sprintf("if the key was stolen, revoke it from another machine, or after holdfast recover: "+
-			"holdfast vault device revoke %s --phrase-file KIT; "+
-			"if you copied or restored holdfast's folder yourself: holdfast loss accept --foreign", rep.Device()),
-	}}, nil
+	}.With(remedy.Stepf("revoke it from another machine, or after %v: %v",
+		remedy.Command{"recover"}, remedy.Command{"vault", "device", "revoke", rep.Device().String(), "--phrase-file", "KIT"}).When("if the key was stolen"),
+		remedy.Command{"loss", "accept", "--foreign"}.Step().When("if you copied or restored holdfast's folder yourself"))}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"holdfast/bucket/roots"
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/buckets/bucketview"
@@ -18,14 +19,16 @@ import (
 const onGateway = "on the gateway's machine, "
 
 // BucketFlag returns the flag by which holdfast loss names a bucket.
-func BucketFlag(name string) string {
+func BucketFlag(name string) []string {
 	if name == roots.Bucket {
-		return "--pins"
+		return []string{"--pins"}
 	}
-	return "--bucket " + name
+	return []string{"--bucket", name}
 }
 
-func flagsOf(l loss.InBucket) string { return BucketFlag(l.Bucket) + " --only " + l.ID() }
+func acceptOf(l loss.InBucket) remedy.Command {
+	return remedy.Command{"loss", "accept"}.With(BucketFlag(l.Bucket)...).With("--only", l.ID())
+}
 
 // HappenedIn says what a bucket has lost.
 func HappenedIn(l loss.InBucket) string {
@@ -38,19 +41,19 @@ func HappenedIn(l loss.InBucket) string {
 // rewindOf returns the command that undoes a loss. A whole rewind is refused once a bucket has newer locked versions.
 //
 // SPEC: Once the bucket has newer objects, the alarm names `--missing`, or says that the rewind removes them.
-func rewindOf(l loss.InBucket) string {
-	command := "holdfast bucket rewind " + l.Bucket + " --to " + time.UnixMilli(l.Since).Format(time.RFC3339)
+func rewindOf(l loss.InBucket) remedy.Remedy {
+	command := remedy.Command{"bucket", "rewind", l.Bucket, "--to", time.UnixMilli(l.Since).Format(time.RFC3339)}
 	switch {
 	case l.Locks:
-		return command + " --missing; for overwritten objects, use --drop-locked in place of --missing, which also takes newer versions out"
+		return remedy.Stepf("%v; for overwritten objects, use --drop-locked in place of --missing, which also takes newer versions out", command.With("--missing"))
 	case l.Bucket == roots.Bucket: // the looks know no date of a pin, and so never find a newer one
-		return command + "; that also removes what was pinned or published since, so try it with --dry-run first"
+		return remedy.Stepf("%v; that also removes what was pinned or published since, so try it with --dry-run first", command)
 	case l.Newer && l.Overwrites:
-		return command + " --dry-run; without --dry-run it also removes what was written since, so limit it to a prefix, or to one key with --since and --key"
+		return remedy.Stepf("%v; without --dry-run it also removes what was written since, so limit it to a prefix, or to one key with --since and --key", command.With("--dry-run"))
 	case l.Newer:
-		return command + " --missing; without --missing it also removes what was written since"
+		return remedy.Stepf("%v; without --missing it also removes what was written since", command.With("--missing"))
 	}
-	return command
+	return command.Step()
 }
 
 // InBucket returns the concern about one open loss.
@@ -59,11 +62,11 @@ func InBucket(l loss.InBucket) concern.Concern {
 	c := concern.Concern{
 		Kind: BucketLoss, Key: l.Key(), Severity: concern.Critical,
 		Subject: what + "; " + keeping("its state of "+typed.FormatTime(since), l.Kept, l.Change.Size()),
-		Next:    onGateway + "bring it back with: " + rewindOf(l) + "; " + prose.Mark(l.Locks, "after that, or ") + "if this was intended: holdfast loss accept " + flagsOf(l),
-	}
+	}.With(remedy.Stepf("%sbring it back with: %v; %sif this was intended: %v", onGateway, rewindOf(l), prose.Mark(l.Locks, "after that, or "), acceptOf(l)))
 	if l.Expired {
 		c.Subject = what + "; its state of " + typed.FormatTime(since) + " has been deleted"
-		c.Next = "see whether holdfast trash list still has it; then, " + onGateway + "run: holdfast loss accept " + flagsOf(l)
+		c = c.With(remedy.Stepf("see whether %v still has it", remedy.Command{"trash", "list"}),
+			remedy.Stepf("then, %srun: %v", onGateway, acceptOf(l)))
 	}
 	if l.MayRefill() {
 		c.Wait = loss.Refill
@@ -95,8 +98,7 @@ func largest(b loss.Book, word func(loss.InBucket) concern.Concern) (all []conce
 		all = append(all, concern.Concern{
 			Kind: all[0].Kind, Key: "more", Severity: concern.Critical,
 			Subject: fmt.Sprintf("buckets have had further sudden losses, %d in all, such as in %s", more, b.Losses[len(all)].Bucket),
-			Next:    "see how to bring each back with: holdfast loss list",
-		})
+		}.With(remedy.Stepf("see how to bring each back with: %v", remedy.Command{"loss", "list"})))
 	}
 	return all
 }
@@ -117,12 +119,11 @@ func OfDrops(b loss.Book) (all []concern.Concern) {
 			Kind: LocksDropped, Key: fmt.Sprintf("%s/%d", d.Bucket, d.Time), Severity: concern.Critical,
 			Subject: fmt.Sprintf("a rewind of bucket %s removed or unlocked %s at %s; holds keep the data",
 				d.Bucket, plural(d.Versions, "locked version"), typed.FormatTime(time.UnixMilli(d.Time))),
-			Next: fmt.Sprintf(onGateway+"return the versions with: holdfast bucket put-back %s; "+
-				"after that, or if this was intended: holdfast loss accept --bucket %[1]s --only %s", d.Bucket, loss.DropID),
-		}
+		}.With(remedy.Stepf("%sreturn the versions with: %v", onGateway, remedy.Command{"bucket", "put-back", d.Bucket}),
+			remedy.Command{"loss", "accept", "--bucket", d.Bucket, "--only", loss.DropID}.Step().When(ifIntended))
 		if d.Accepted {
 			c.Kind, c.Severity, c.Subject = DropAccepted, concern.Note, c.Subject+", and this was accepted"
-			c.Next = "list the versions with: holdfast bucket locked " + d.Bucket
+			c = c.With(remedy.Stepf("list the versions with: %v", remedy.Command{"bucket", "locked", d.Bucket}))
 		}
 		all = append(all, c)
 	}

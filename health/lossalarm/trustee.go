@@ -2,10 +2,10 @@ package lossalarm
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/loss"
@@ -72,11 +72,8 @@ func atTrustee(l loss.InBucket) concern.Concern {
 	return concern.Concern{
 		Kind: TrusteeLoss, Key: l.Key(), Severity: concern.Critical,
 		Subject: HappenedIn(l) + "; its state of " + typed.FormatTime(since) + " may expire after the retention",
-		Next: fmt.Sprintf("serve that state with: holdfast serve s3 --read-only --at %s; "+
-			"the writer brings it back with: %s; "+
-			"to end this alarm, run on this machine: holdfast loss accept %s",
-			since.Format(time.RFC3339), rewindOf(l), flagsOf(l)),
-	}
+	}.With(remedy.Stepf("serve that state with: %v; the writer brings it back with: %v", remedy.Command{"serve", "s3", "--read-only", "--at", since.Format(time.RFC3339)}, rewindOf(l)),
+		remedy.Stepf("to end this alarm, run on this machine: %v", acceptOf(l)))
 }
 
 func (u Unread) concerns() []concern.Concern {
@@ -87,10 +84,9 @@ func (u Unread) concerns() []concern.Concern {
 	if u.Since > 0 {
 		at = time.UnixMilli(u.Since).Format(time.RFC3339)
 	}
-	return []concern.Concern{{
+	return []concern.Concern{concern.Concern{
 		Kind: TrusteeLoss, Key: UnreadID, Severity: concern.Critical,
 		Subject: "the read-only gateway cannot read the present state of the buckets, so it may miss a loss: " + u.Why,
-		Next: "if holdfast status reaches the nodes, serve the last good state with: holdfast serve s3 --read-only --at " + at +
-			"; to end this alarm, run on this machine: holdfast loss accept --all-buckets --only " + UnreadID,
-	}}
+	}.With(remedy.Stepf("if %v reaches the nodes, serve the last good state with: %v", remedy.Command{"status"}, remedy.Command{"serve", "s3", "--read-only", "--at", at}),
+		remedy.Stepf("to end this alarm, run on this machine: %v", remedy.Command{"loss", "accept", "--all-buckets", "--only", UnreadID}))}
 }

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
@@ -55,22 +56,22 @@ func WhoMustApprove(missing int, names []string) string {
 }
 
 // howToApprove follows the command for a veto while approvals are missing.
-func howToApprove(k requests.Case, ch ledger.Charter) string {
+func howToApprove(k requests.Case, ch ledger.Charter) remedy.Remedy {
 	if k.Next(ch).Step != requests.StepApprovals {
-		return ""
+		return remedy.Remedy{}
 	}
-	return "; to approve it: holdfast guardian approve " + k.ID()[:8]
+	return remedy.Stepf("; to approve it: %v", remedy.Command{"guardian", "approve", k.ID()[:8]})
 }
 
 // Complete is the command that completes a change of the rules which has passed.
-func Complete(request string) string {
-	return fmt.Sprintf("holdfast vault change %.8s --phrase-file KIT", request)
+func Complete(request string) remedy.Remedy {
+	return remedy.Command{"vault", "change", fmt.Sprintf("%.8s", request), "--phrase-file", "KIT"}.Step()
 }
 
 // HowToComplete follows the command for a veto once a change of the rules has passed.
-func HowToComplete(k requests.Case) string {
+func HowToComplete(k requests.Case) remedy.Remedy {
 	if k.Request.Kind != ledger.RequestCharter || k.State != ledger.StatePassed {
-		return ""
+		return remedy.Remedy{}
 	}
-	return "; if it is intended, the owner completes it: " + Complete(k.ID())
+	return remedy.Stepf("; if it is intended, the owner completes it: %v", Complete(k.ID()))
 }

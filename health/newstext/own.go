@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/health/situation"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/news"
@@ -17,7 +19,7 @@ import (
 // Line is an event as a person at this machine reads it.
 type Line struct {
 	news.News
-	Text  string
+	Text  remedy.Remedy
 	IsOwn bool // a command on this machine has recorded it
 }
 
@@ -130,13 +132,13 @@ func dated(n news.News) news.News {
 	return n
 }
 
-func (v Voice) ownText(n news.News) string {
+func (v Voice) ownText(n news.News) remedy.Remedy {
 	const who = "this machine "
 	switch {
 	case v.isAboutDisks(n) && movesSeats(n.Before, n.Charter):
-		return who + "changed the disks" + v.disksInUse()
+		return remedy.Stepf("%schanged the disks%s", who, v.disksInUse())
 	case v.isAboutDisks(n):
-		return who + "gave the store new keys, as for a replaced disk" + v.disksInUse()
+		return remedy.Stepf("%sgave the store new keys, as for a replaced disk%s", who, v.disksInUse())
 	case n.Kind == news.NewsCharter:
 		return withNext(who+"changed the rules: "+strings.Join(v.changes(n.Before, n.Charter), ", "), undoOfTerms(n.Before, n.Charter))
 	case n.Kind == news.NewsRelease && !n.Case.PartlyUndone:
@@ -148,11 +150,11 @@ func (v Voice) ownText(n news.News) string {
 }
 
 // undoOfTerms is the step that brings back the times that a charter has weakened. It is empty if there are none.
-func undoOfTerms(before, after ledger.Charter) string {
-	var flags string
+func undoOfTerms(before, after ledger.Charter) remedy.Remedy {
+	var flags []string
 	restore := func(flag string, was, is time.Duration) {
 		if is < was {
-			flags += " --" + flag + " " + exactSpan(was)
+			flags = append(flags, "--"+flag, exactSpan(was))
 		}
 	}
 	was, is := before.Terms(), after.Terms()
@@ -160,12 +162,12 @@ func undoOfTerms(before, after ledger.Charter) string {
 	restore("cooling-off", was.Cooling, is.Cooling)
 	restore("trash", was.Trash, is.Trash)
 	if after.StrictHolds > before.StrictHolds {
-		flags += " --strict-holds " + exactSpan(time.Duration(before.StrictHolds)*time.Second)
+		flags = append(flags, "--strict-holds", exactSpan(time.Duration(before.StrictHolds)*time.Second))
 	}
-	if flags == "" {
-		return ""
+	if flags == nil {
+		return remedy.Remedy{}
 	}
-	return "to bring back the earlier times: holdfast vault change" + flags + " --phrase-file KIT"
+	return remedy.Stepf("to bring back the earlier times: %v", situation.ChangeVault(flags...))
 }
 
 // exactSpan writes a duration as a flag takes it.
@@ -177,16 +179,16 @@ func exactSpan(d time.Duration) string {
 	return d.String()
 }
 
-func ownUndo(n news.News) string {
+func ownUndo(n news.News) remedy.Remedy {
 	if !n.Open || !n.NeedsUndo() || len(n.Charter.Guardians) > 0 {
 		return NextStep(n)
 	}
-	return fmt.Sprintf("to undo that before %s: holdfast trash undo %.8s", typed.FormatTime(n.Until), n.Case.ID())
+	return remedy.Stepf("to undo that before %s: %v", typed.FormatTime(n.Until), remedy.Command{"trash", "undo", fmt.Sprintf("%.8s", n.Case.ID())})
 }
 
-func ownVeto(n news.News) string {
+func ownVeto(n news.News) remedy.Remedy {
 	if n.NeedsUndo() || len(n.Charter.Guardians) > 0 {
 		return NextStep(n)
 	}
-	return "to stop that: " + vetoCommand(*n.Case, n.Charter) + HowToComplete(*n.Case)
+	return remedy.Stepf("to stop that: %v%v", vetoCommand(*n.Case, n.Charter), HowToComplete(*n.Case))
 }

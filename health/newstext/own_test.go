@@ -117,10 +117,10 @@ func TestShortNewsHideNothing(t *testing.T) {
 		voice := Voice{Store: store, Own: local.LoadRecorded(home.VaultDir("shop"))}
 		lines := voice.Lines(s.list)
 		for _, n := range s.list {
-			s.check(t, n, lines, Voice{Store: store}.Text(n))
+			s.check(t, n, lines, Voice{Store: store}.Text(n).String())
 		}
 		for i, line := range (Voice{}).Lines(s.list) {
-			if line.ID != s.list[i].ID || line.Text != NewsText(s.list[i]) {
+			if line.ID != s.list[i].ID || line.Text.String() != NewsText(s.list[i]) {
 				t.Fatalf("a pipe gets %q for %s", line.Text, s.list[i].ID)
 			}
 		}
@@ -138,13 +138,13 @@ func (s story) check(t *rapid.T, n news.News, lines []Line, full string) {
 	has := func(is func(Line) bool) bool { return slices.ContainsFunc(lines, is) }
 	ofCase := func(l Line) bool { return l.Case == n.Case }
 	switch {
-	case !isOwn && !has(func(l Line) bool { return l.ID == n.ID && l.Text == full && !l.IsOwn }):
+	case !isOwn && !has(func(l Line) bool { return l.ID == n.ID && l.Text.String() == full && !l.IsOwn }):
 		t.Fatalf("%s is not this machine's own, and lacks its full line", n.ID)
 	case n.Case != nil && !has(ofCase):
 		t.Fatalf("the deletion %s has no line", n.ID)
-	case n.Open && !has(func(l Line) bool { return ofCase(l) && l.Open && strings.Contains(l.Text, "holdfast ") }):
+	case n.Open && !has(func(l Line) bool { return ofCase(l) && l.Open && strings.Contains(l.Text.String(), "holdfast ") }):
 		t.Fatalf("no line says how to stop %s", n.ID)
-	case s.shows[id] != "" && !has(func(l Line) bool { return l.ID == id && strings.Contains(l.Text, s.shows[id]) }):
+	case s.shows[id] != "" && !has(func(l Line) bool { return l.ID == id && strings.Contains(l.Text.String(), s.shows[id]) }):
 		t.Fatalf("no line says %q of %s", s.shows[id], id)
 	case n.Case == nil && !has(func(l Line) bool { return l.Kind == news.NewsCharter }):
 		t.Fatalf("the change %s has no line", id)
@@ -154,7 +154,7 @@ func (s story) check(t *rapid.T, n news.News, lines []Line, full string) {
 		t.Fatalf("the own deletion %s has %d lines", id, len(ownLines))
 	}
 	bringsInMachine := s.shows[id] == "has another node"
-	says := func(l Line) bool { return l.ID == n.ID && networkWord.MatchString(l.Text) }
+	says := func(l Line) bool { return l.ID == n.ID && networkWord.MatchString(l.Text.String()) }
 	if !bringsInMachine && has(says) {
 		t.Fatalf("%s speaks of a network: %+v", n.ID, lines[slices.IndexFunc(lines, says)].Text)
 	}
@@ -163,10 +163,10 @@ func (s story) check(t *rapid.T, n news.News, lines []Line, full string) {
 func TestUndoNamesOnlyWhatWasShortened(t *testing.T) {
 	before, after := storeCharter(), storeCharter()
 	after.Trash = 7 * 86400
-	if step := undoOfTerms(before, after); !strings.HasSuffix(step, "holdfast vault change --trash 30d --phrase-file KIT") {
+	if step := undoOfTerms(before, after); !strings.HasSuffix(step.String(), "holdfast vault change --trash 30d --phrase-file KIT") {
 		t.Errorf("a shorter time in the trash gives %q", step)
 	}
-	if step := undoOfTerms(after, before); step != "" {
+	if step := undoOfTerms(after, before); !step.IsZero() {
 		t.Errorf("a longer time in the trash gives %q", step)
 	}
 }

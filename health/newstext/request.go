@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
@@ -45,27 +46,27 @@ func Asker(k requests.Case, ch ledger.Charter) string {
 }
 
 // WhoMayVeto says what can still be done against a request, and how a missing approval is given.
-func WhoMayVeto(k requests.Case, ch ledger.Charter) string {
+func WhoMayVeto(k requests.Case, ch ledger.Charter) remedy.Remedy {
 	if len(ch.Guardians) > 0 {
-		return Veto(k, ch) + howToApprove(k, ch) + HowToComplete(k)
+		return remedy.Stepf("%v%v%v", Veto(k, ch), howToApprove(k, ch), HowToComplete(k))
 	}
-	return Veto(k, ch) + HowToComplete(k)
+	return remedy.Stepf("%v%v", Veto(k, ch), HowToComplete(k))
 }
 
 // Veto says who can stop a request, and with which command.
-func Veto(k requests.Case, ch ledger.Charter) string {
+func Veto(k requests.Case, ch ledger.Charter) remedy.Remedy {
 	switch {
 	case len(ch.Guardians) > 0:
-		return "any guardian can veto until it is carried out: holdfast guardian veto " + k.ID()[:8]
+		return remedy.Stepf("any guardian can veto until it is carried out: %v", remedy.Command{"guardian", "veto", k.ID()[:8]})
 	case k.OnlyOwnerVetoes(ch):
-		return "the owner can veto until it is carried out: " + vetoCommand(k, ch)
+		return remedy.Stepf("the owner can veto until it is carried out: %v", vetoCommand(k, ch))
 	}
-	return "the owner and every device with full rights can veto until it is carried out: " + vetoCommand(k, ch)
+	return remedy.Stepf("the owner and every device with full rights can veto until it is carried out: %v", vetoCommand(k, ch))
 }
 
 // vetoCommand is for a vault without guardians.
-func vetoCommand(k requests.Case, ch ledger.Charter) string {
-	return "holdfast release veto " + k.ID()[:8] + prose.Mark(k.OnlyOwnerVetoes(ch), " --phrase-file FILE")
+func vetoCommand(k requests.Case, ch ledger.Charter) remedy.Remedy {
+	return remedy.Command{"release", "veto", k.ID()[:8]}.WithIf(k.OnlyOwnerVetoes(ch), "--phrase-file", "FILE").Step()
 }
 
 // Asked says who asks for what, and how far that has come.

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -18,7 +19,7 @@ import (
 )
 
 // NewsText says in one sentence what has happened, and what can be done about it.
-func NewsText(n news.News) string { return Voice{}.Text(n) }
+func NewsText(n news.News) string { return Voice{}.Text(n).String() }
 
 func WhatHappened(n news.News) string {
 	switch n.Kind {
@@ -80,10 +81,10 @@ func named(what, name string) string {
 }
 
 // NextStep is Stop for an event that is still open, with the way to give a missing approval.
-func NextStep(n news.News) string {
+func NextStep(n news.News) remedy.Remedy {
 	switch {
 	case !n.Open:
-		return ""
+		return remedy.Remedy{}
 	case !n.NeedsUndo():
 		return WhoMayVeto(*n.Case, n.Charter)
 	}
@@ -91,14 +92,14 @@ func NextStep(n news.News) string {
 }
 
 // Stop is the command that vetoes or undoes an open event.
-func Stop(n news.News) string {
+func Stop(n news.News) remedy.Remedy {
 	switch {
 	case !n.NeedsUndo():
 		return Veto(*n.Case, n.Charter)
 	case len(n.Charter.Guardians) > 0:
-		return "any guardian can undo it: holdfast guardian undo " + n.Case.ID()[:8]
+		return remedy.Stepf("any guardian can undo it: %v", remedy.Command{"guardian", "undo", n.Case.ID()[:8]})
 	}
-	return "the owner and every device with full rights can undo it: holdfast release undo " + n.Case.ID()[:8]
+	return remedy.Stepf("the owner and every device with full rights can undo it: %v", remedy.Command{"release", "undo", n.Case.ID()[:8]})
 }
 
 // changes lists what one charter has that the one before had not, and the other way round.

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/store/seats"
 	"holdfast/vault/deletion/requests"
@@ -25,14 +26,16 @@ type Voice struct {
 func (v Voice) knowsOnlyDisks() bool { return v.Store.Alone || v.Store.Elsewhere }
 
 // Text is NewsText.
-func (v Voice) Text(n news.News) string {
+func (v Voice) Text(n news.News) remedy.Remedy {
 	if n.Text != "" {
-		return n.Text
+		return remedy.Stepf("%s%v", n.Text, n.Step)
 	}
 	return withNext(v.WhatHappened(n), NextStep(n))
 }
 
-func withNext(text, next string) string { return text + prose.Mark(next != "", "; "+next) }
+func withNext(text string, next remedy.Remedy) remedy.Remedy {
+	return remedy.Stepf("%s%v", text, next.After("; ").OnlyIf(!next.IsZero()))
+}
 
 // WhatHappened is Text without the next step.
 func (v Voice) WhatHappened(n news.News) string {

@@ -4,7 +4,7 @@ import "holdfast/internal/remedy"
 
 // MendClock returns the remedies for a store that doubts its clock. It returns nil for a vault in a network.
 func (s Store) MendClock() remedy.Plan {
-	const text = "check the clock, restart the store with {command}, and try again"
+	const text = "check the clock, restart the store with " + remedy.Here + ", and try again"
 	switch {
 	case s.Alone:
 		return only(RestartStore, text, remedy.Command{"store", "stop"})

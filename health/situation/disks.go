@@ -18,12 +18,12 @@ func (s Store) Next() remedy.Plan {
 	case s.IsBehindCopy():
 		return s.fromCopy()
 	case s.Elsewhere:
-		return only(GoToStore, "switch that machine on, in the same network as this one, and run {command} there", remedy.Command{"status"})
+		return only(GoToStore, "switch that machine on, in the same network as this one, and run "+remedy.Here+" there", remedy.Command{"status"})
 	case !s.HasFault() && s.IsExhausted():
 		return freeDisk(s.exhausted()...)
 	case !s.HasFault():
 		log := filepath.Join(seats.HomeDir(s.home), "log")
-		return only(RestartStore, "restart it with {command}, and try again; the log is "+log+", or that of its service", remedy.Command{"store", "stop"})
+		return only(RestartStore, "restart it with "+remedy.Here+", and try again; the log is "+log+", or that of its service", remedy.Command{"store", "stop"})
 	case len(s.Moved()) > 0:
 		return s.takeUpMoved()
 	case s.Readable():

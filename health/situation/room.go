@@ -10,7 +10,7 @@ import (
 
 // MakeRoom returns them for backups. The first command only shows what could be deleted.
 func (s Store) MakeRoom() remedy.Plan {
-	look := only(SeeDeletable, prose.Mark(s.Elsewhere, "on the store's machine, ")+"{command} shows what can be deleted today", remedy.Command{"store", "free"})
+	look := only(SeeDeletable, prose.Mark(s.Elsewhere, "on the store's machine, ")+remedy.Here+" shows what can be deleted today", remedy.Command{"store", "free"})
 	return append(look, s.Enlarge("or delete other files on that disk, or ", "add one")...)
 }
 
@@ -55,8 +55,7 @@ func LargerOffer(kind remedy.Kind, ask string, operators ...string) remedy.Remed
 // SPEC: Advice about a full node names the cheapest cure first.
 func MoreSpace(kind remedy.Kind, ask, size string, operators ...string) remedy.Remedy {
 	r := LargerOffer(kind, ask, operators...)
-	r.Text += "; otherwise it takes another disk: " + remedy.Command{"node", "volume", "add", "DIR", "--size", size}.String()
-	return r
+	return r.Then("; otherwise it takes another disk: %v", remedy.Command{"node", "volume", "add", "DIR", "--size", size})
 }
 
 // BesideKeptRoom returns the alternatives to more space for a vault that has reached the room which nodes keep for others.
@@ -67,7 +66,7 @@ func BesideKeptRoom(vault string, hasQuorum bool) remedy.Plan {
 		return plan
 	}
 	return append(plan, remedy.Remedy{
-		Kind: Delete, Text: "or delete snapshots with {command}, and then run holdfast compact", Destroys: true,
-		Command: remedy.Command{"forget", "SNAP", "--apply"},
+		Kind: Delete, Text: "or delete snapshots with " + remedy.Here + ", and then run " + remedy.Here, Destroys: true,
+		Command: remedy.Command{"forget", "SNAP", "--apply"}, More: []remedy.Command{{"compact"}},
 	})
 }

@@ -33,8 +33,8 @@ func inNetwork(s status.Step) remedy.Plan {
 		return remedy.Plan{{Kind: KindOf(status.StepBringBack), Names: s.Names,
 			Text: "wait for " + prose.Some(s.Names) + ", whose absence was announced, as for a move; if it lasts, ask the operator"}}
 	}
-	r := remedy.Remedy{Kind: KindOf(s.Kind), Names: s.Names, Destroys: s.Kind == status.StepListLost}
-	r.Text, r.Command = wordsOf(s)
+	r := wordsOf(s).As(KindOf(s.Kind))
+	r.Names, r.Destroys = s.Names, s.Kind == status.StepListLost
 	if s.Kind == status.StepReplace && s.Irreplaceable {
 		r.Kind = BringBackOrMove
 	}
@@ -64,67 +64,68 @@ func mountVolume(operators []string) remedy.Remedy {
 
 // UnlessElsewhere adds to a plan for lost data that the vault's other machines may have copies which are unknown here.
 func UnlessElsewhere(plan remedy.Plan) remedy.Plan {
-	return withSearch(plan, remedy.Remedy{Kind: KindOf(status.StepOtherCopy), Text: ifElsewhere, Command: remedy.Command{"offsite", "run"}})
+	return withSearch(plan, ifElsewhere().As(KindOf(status.StepOtherCopy)))
 }
 
-const ifElsewhere = "if another machine keeps an off-site copy, run {command} there"
+func ifElsewhere() remedy.Remedy {
+	return remedy.Stepf("run %v there", remedy.Command{"offsite", "run"}).When("if another machine keeps an off-site copy")
+}
 
-func wordsOf(s status.Step) (text string, _ remedy.Command) {
-	names := prose.Some(s.Names)
+func wordsOf(s status.Step) remedy.Remedy {
+	names, check, copyRun := prose.Some(s.Names), remedy.Command{"check", "--read-data"}, remedy.Command{"offsite", "run"}
 	switch s.Kind {
 	case status.StepBackup:
-		return "", remedy.Command{"backup", "PATH"}
+		return remedy.Command{"backup", "PATH"}.Step()
 	case status.StepCheck:
-		return "", remedy.Command{"check", "--read-data"}
+		return check.Step()
 	case status.StepListLost:
-		return "no repair can bring it back; {command} names what is lost; back that up again, and delete the damaged snapshots to end the alarm",
-			remedy.Command{"check", "--read-data"}
+		return remedy.Stepf("no repair can bring it back; %v names what is lost; back that up again, and delete the damaged snapshots to end the alarm", check)
 	case status.StepFromCopy:
-		return "put it back from the off-site copy", remedy.Command{"offsite", "run"}
+		return remedy.Stepf("put it back from the off-site copy: %v", copyRun)
 	case status.StepFetchCopy:
-		return "plug in the disk with the off-site copy " + names + ", then", remedy.Command{"offsite", "run"}
+		return remedy.Stepf("plug in the disk with the off-site copy %s, then: %v", names, copyRun)
 	case status.StepOtherCopy:
-		return ifElsewhere + "; if none does, holdfast check --read-data names what is lost", remedy.Command{"offsite", "run"}
+		return remedy.Stepf("%v; if none does, %v names what is lost", ifElsewhere(), check)
 	case status.StepMakeRoom:
-		more := MoreSpace("", "repair has no room, so ask "+names+" for more space", "SIZE")
-		return more.Text, more.Command
+		return MoreSpace("", "repair has no room, so ask "+names+" for more space", "SIZE")
 	case status.StepMove:
-		return "too few operators have their votes to rescue this vault, so move to a new one", remedy.Command{"vault", "move"}
+		return remedy.Stepf("too few operators have their votes to rescue this vault, so move to a new one: %v", remedy.Command{"vault", "move"})
 	case status.StepBackupAgain:
-		return "run {command} again; if it fails, its error names the limit", remedy.Command{"backup"}
+		return remedy.Stepf("run %v again; if it fails, its error names the limit", remedy.Command{"backup"})
 	case status.StepChangeCode:
-		return "", ChangeVault("--code", s.Code.String())
+		return ChangeVault("--code", s.Code.String()).Step()
 	case status.StepCertify:
-		return "have " + names + " renew their nodes' certificates", remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"}
+		return remedy.Stepf("have %s renew their nodes' certificates: %v", names, remedy.Command{"operator", "certify", "--key", "FILE", "--dir", "DIR"})
 	case status.StepMoreSpace:
 		more := MoreSpace("", "ask the operators for more space", "SIZE")
-		return more.Text + "; holdfast vault device list shows whether this device's quota is used up", more.Command
+		return remedy.Stepf("%v; %v shows whether this device's quota is used up", more, remedy.Command{"vault", "device", "list"})
 	case status.StepFinishChange:
-		return "finish the interrupted change of the vault, or {command}", ChangeVault("--renew")
+		return remedy.Stepf("finish the interrupted change of the vault, or %v", ChangeVault("--renew"))
 	case status.StepRenewVotes:
-		return prose.Mark(len(s.Outdated) > 0, remedy.Here+", "+replica.UnlessRebuilt(s.Outdated)), ChangeVault("--renew")
+		return remedy.Stepf("%v%s", ChangeVault("--renew"), prose.Mark(len(s.Outdated) > 0, ", "+replica.UnlessRebuilt(s.Outdated)))
 	case status.StepReplace:
 		return orReplace(s)
 	case status.StepAddServer:
-		return bringBack(s) + "; if that server is gone for good, its operator adds another, or the owner admits a new operator",
-			ChangeVault("--admit", "NEW")
+		return remedy.Stepf("%s; if that server is gone for good, its operator adds another, or the owner admits a new operator: %v",
+			bringBack(s), ChangeVault("--admit", "NEW"))
 	case status.StepStartGateway:
-		return "run holdfast serve s3 on the gateway's machine; if that is gone", remedy.Command{"serve", "s3", "--take-over", "--phrase-file", "KIT"}
+		serve := remedy.Command{"serve", "s3"}
+		return remedy.Stepf("run %v on the gateway's machine; if that is gone: %v", serve, serve.With("--take-over", "--phrase-file", "KIT"))
 	case status.StepAskOperators:
-		return "ask the operators whether nodes are away or were restored from old images", nil
+		return remedy.Stepf("ask the operators whether nodes are away or were restored from old images")
 	case status.StepRetry:
-		return "try again when more operators answer", nil
+		return remedy.Stepf("try again when more operators answer")
 	case status.StepAskReader:
-		return "run {command} on a device that may read", remedy.Command{"status"}
+		return remedy.Stepf("run %v on a device that may read", remedy.Command{"status"})
 	case status.StepWait:
-		return "give the network time to repair, or hasten it", remedy.Command{"repair"}
+		return remedy.Stepf("give the network time to repair, or hasten it: %v", remedy.Command{"repair"})
 	}
-	return bringBack(s) + prose.Mark(s.ThenFinish, "; "+ThenFinish()), nil
+	return remedy.Stepf("%s%v", bringBack(s), ThenFinish().After("; ").OnlyIf(s.ThenFinish))
 }
 
 // ThenFinish follows the words that bring operators back, in a vault that an unfinished change has stopped too.
-func ThenFinish() string {
-	return "backups are stopped by an interrupted change too, so when they are back, the owner runs: " + ChangeVault("--renew").String()
+func ThenFinish() remedy.Remedy {
+	return remedy.Stepf("backups are stopped by an interrupted change too, so when they are back, the owner runs: %v", ChangeVault("--renew"))
 }
 
 func bringBack(s status.Step) string {
@@ -168,10 +169,10 @@ func toReplace(s status.Step) string {
 }
 
 // orReplace ends with the way to another operator that this vault allows.
-func orReplace(s status.Step) (string, remedy.Command) {
-	first := Revive(s).String() + "; " + IfGoneForGood(s)
+func orReplace(s status.Step) remedy.Remedy {
+	r := remedy.Stepf("%sthe owner runs: %v", IfGoneForGood(s), ChangeVault("--replace", toReplace(s)+"=NEW"))
 	if s.Irreplaceable {
-		return first + "the owner runs {command}, since this vault refuses to replace it", remedy.Command{"vault", "move"}
+		r = remedy.Stepf("%sthe owner runs %v, since this vault refuses to replace it", IfGoneForGood(s), remedy.Command{"vault", "move"})
 	}
-	return first + "the owner runs", ChangeVault("--replace", toReplace(s)+"=NEW")
+	return r.After(Revive(s).String() + "; ") // its command is the operator's, on another machine
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/concern"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )
@@ -17,18 +17,19 @@ import (
 const Stopped concern.Kind = "timer_stopped"
 
 // RepairCommand points the timers and services to the program that runs it, and turns them on.
-const RepairCommand = "holdfast schedule install --repair"
+func RepairCommand() remedy.Command { return remedy.Command{"schedule", "install", "--repair"} }
 
 // askLimit is how long the schedulers have for all answers.
 const askLimit = 20 * time.Second
 
 // Trouble is one cause, with all units that it stops.
 type Trouble struct {
-	Fault       timer.Fault
-	Cause, Next string
-	Labels      []string // of the units
-	Jobs        []string // whose timers are among them
-	Timers      bool     // there are timers among them, and not only services
+	Fault  timer.Fault
+	Cause  string
+	Next   remedy.Remedy
+	Labels []string // of the units
+	Jobs   []string // whose timers are among them
+	Timers bool     // there are timers among them, and not only services
 }
 
 // Find asks the schedulers about the timers and services of a home folder.
@@ -47,19 +48,19 @@ func Find(ctx context.Context, home string) []Trouble {
 	}
 	for i, t := range all {
 		if t.Fault == timer.Unlisted && len(t.Jobs) > 0 {
-			all[i].Next += configFlag(home, t.Jobs[0])
+			all[i].Next.Command = t.Next.Command.With(configFlag(home, t.Jobs[0])...)
 		}
 	}
 	return all
 }
 
 // configFlag names a job's file if that is not in its usual place.
-func configFlag(home, job string) string {
+func configFlag(home, job string) []string {
 	s, _ := jobs.OpenBook(home).State(job, time.Time{})
 	if s.File == "" || s.IsFrom(home+string(os.PathSeparator)+jobs.FileName) {
-		return ""
+		return nil
 	}
-	return " --config " + shell.Quote(s.File)
+	return []string{"--config", s.File}
 }
 
 // Examine asks the schedulers about some units.
@@ -95,7 +96,7 @@ func lostTimers(s jobs.State, units []timer.Unit) (names []string) {
 // with adds a unit to the trouble that has the same cause and cure.
 func with(all []Trouble, u timer.Unit, fault timer.Fault) []Trouble {
 	cause, next := words(u, fault)
-	i := slices.IndexFunc(all, func(t Trouble) bool { return t.Cause == cause && t.Next == next })
+	i := slices.IndexFunc(all, func(t Trouble) bool { return t.Cause == cause && t.Next.String() == next.String() })
 	if i < 0 {
 		i, all = len(all), append(all, Trouble{Fault: fault, Cause: cause, Next: next})
 	}
@@ -109,23 +110,23 @@ func with(all []Trouble, u timer.Unit, fault timer.Fault) []Trouble {
 	return all
 }
 
-func words(u timer.Unit, fault timer.Fault) (cause, next string) {
+func words(u timer.Unit, fault timer.Fault) (cause string, next remedy.Remedy) {
 	switch fault {
 	case timer.ProgramGone:
-		return "the program " + u.Program + " is gone", RepairCommand
+		return "the program " + u.Program + " is gone", RepairCommand().Step()
 	case timer.ProgramBarred:
-		return "the program " + u.Program + " may not be executed", RepairCommand
+		return "the program " + u.Program + " may not be executed", RepairCommand().Step()
 	case timer.Unlisted:
 		r, _ := roleOf(u.Name) // Installed returns no others
 		return string(u.Scheduler) + " has no entry", r.install
 	case timer.StartFailed:
-		return "systemd has failed to start " + u.Program, RepairCommand
+		return "systemd has failed to start " + u.Program, RepairCommand().Step()
 	case timer.NoCron:
-		return "cron is not running", "sudo service cron start"
+		return "cron is not running", remedy.Stepf("sudo service cron start")
 	case timer.NoLingering:
-		return "lingering is off", timer.LingerCommand()
+		return "lingering is off", remedy.Remedy{Text: timer.LingerCommand()}
 	default:
-		return "turned off or not loaded in " + string(u.Scheduler), RepairCommand
+		return "turned off or not loaded in " + string(u.Scheduler), RepairCommand().Step()
 	}
 }
 
@@ -151,7 +152,7 @@ func (t Trouble) spares() bool { return t.Fault == timer.NoCron && !t.Timers }
 // Concern returns the trouble as a concern. A route is told after a day, since a missed run has an alarm of its own,
 // and an upgrade or a boot can cause it for a moment.
 func (t Trouble) Concern() concern.Concern {
-	c := concern.Concern{Kind: Stopped, Key: string(t.Fault) + "/" + t.Labels[0], Subject: t.Text(), Next: t.Next, Wait: concern.Patience}
+	c := concern.Concern{Kind: Stopped, Key: string(t.Fault) + "/" + t.Labels[0], Subject: t.Text(), Wait: concern.Patience}.With(t.Next)
 	switch {
 	case t.spares():
 		c.Severity = concern.Note

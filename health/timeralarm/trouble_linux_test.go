@@ -53,7 +53,7 @@ func TestOneCauseIsOneConcernOfItsOwnHome(t *testing.T) {
 	want()
 
 	must(t, os.Rename(program, program+".new"))
-	want("the drill, job my-shop, the hourly check and the store's service will not start: the program " + program + " is gone; next: " + RepairCommand)
+	want("the drill, job my-shop, the hourly check and the store's service will not start: the program " + program + " is gone; next: " + RepairCommand().String())
 	for _, u := range Installed(home) {
 		must(t, u.Repair(t.Context(), program+".new"))
 	}

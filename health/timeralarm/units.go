@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/timer"
 )
@@ -24,19 +25,22 @@ const (
 )
 
 // role is what the units with one prefix are for.
-type role struct{ prefix, label, install string }
+type role struct {
+	prefix, label string
+	install       remedy.Remedy
+}
 
 func roleOf(name string) (role, bool) {
 	all := []role{
-		{JobUnits, "job " + jobOf(name), "holdfast schedule install"},
-		{CheckUnits, "the hourly check", "holdfast schedule install"},
-		{WatchUnits, "the watch", "holdfast watch install, with the flags that it had"},
-		{DrillUnits, "the drill", "holdfast drill install"},
-		{StoreUnits, "the store's service", RepairCommand},
-		{S3Units, "the S3 gateway", RepairCommand},
-		{IPFSUnits, "the IPFS gateway", RepairCommand},
-		{NodeUnits, "the node", RepairCommand},
-		{KeepUnits, "the service for kept copies", "holdfast offsite keep --start"},
+		{JobUnits, "job " + jobOf(name), remedy.Command{"schedule", "install"}.Step()},
+		{CheckUnits, "the hourly check", remedy.Command{"schedule", "install"}.Step()},
+		{WatchUnits, "the watch", remedy.Stepf("%v, with the flags that it had", remedy.Command{"watch", "install"})},
+		{DrillUnits, "the drill", remedy.Command{"drill", "install"}.Step()},
+		{StoreUnits, "the store's service", RepairCommand().Step()},
+		{S3Units, "the S3 gateway", RepairCommand().Step()},
+		{IPFSUnits, "the IPFS gateway", RepairCommand().Step()},
+		{NodeUnits, "the node", RepairCommand().Step()},
+		{KeepUnits, "the service for kept copies", remedy.Command{"offsite", "keep", "--start"}.Step()},
 	}
 	i := slices.IndexFunc(all, func(r role) bool { return strings.HasPrefix(name, r.prefix) })
 	if i < 0 {

@@ -2,7 +2,7 @@ package concern
 
 import (
 	"cmp"
-	"encoding/json"
+	"reflect"
 	"slices"
 	"time"
 
@@ -34,6 +34,8 @@ type Concern struct {
 	Subject  string   `json:"subject"`        // what has happened, in the owner's words
 	Next     string   `json:"next,omitempty"` // a step that works in this state
 
+	Remedies remedy.Plan `json:"remedies,omitempty"` // the steps that next words
+
 	// Brief is a shorter Subject, for a summary. Most concerns have none.
 	Brief string `json:"-"`
 	// Wait is how long it must last before a route is told. It is zero for what is proven, and Patience for an
@@ -43,41 +45,44 @@ type Concern struct {
 	Daily bool `json:"-"`
 	// Occasion is that of a notify.Condition. It is empty for a fault that simply lasts.
 	Occasion string `json:"-"`
-
-	// plan is what Next words, as JSON, so that equal concerns compare as equal. It is empty for a step that has only words.
-	plan string
 }
 
 // With returns the concern with some remedies as its next step.
 func (c Concern) With(remedies ...remedy.Remedy) Concern {
-	plan := remedy.Plan(remedies).Ordered()
-	encoded, _ := json.Marshal(plan) // it has only strings and flags
-	c.Next, c.plan = plan.String(), string(encoded)
+	c.Remedies = remedy.Plan(remedies).Ordered()
+	c.Next = c.Remedies.String()
 	return c
 }
 
-// Plan returns the remedies that Next words. A step that has only words, or was reworded, is one remedy without a kind.
+// Plan returns the remedies that Next words. A step that has only words is one remedy without a kind.
 func (c Concern) Plan() remedy.Plan {
-	var plan remedy.Plan
-	switch {
-	case c.Next == "":
-		return nil
-	case json.Unmarshal([]byte(c.plan), &plan) == nil && plan.String() == c.Next:
-		return plan
+	if c.Remedies.String() == c.Next {
+		return slices.Clone(c.Remedies)
 	}
-	return remedy.Plan{{Text: c.Next}}
+	return remedy.Plan{{Text: c.Next}}.Ordered()
+}
+
+// Each returns the concern with a change to each command of its next step.
+func (c Concern) Each(change func(remedy.Command) remedy.Command) Concern {
+	return c.With(c.Plan().Each(change)...)
 }
 
 // nextSeparator stands between a subject and its next step.
 const nextSeparator = "; next: "
 
 // String returns the subject and the next step.
-func (c Concern) String() string {
+func (c Concern) String() string { return c.Sentence().String() }
+
+// Sentence is String with the commands as values.
+func (c Concern) Sentence() remedy.Remedy {
 	if c.Next == "" {
-		return c.Subject
+		return remedy.Remedy{Text: c.Subject}
 	}
-	return c.Subject + nextSeparator + c.Next
+	return remedy.Stepf("%s%s%v", c.Subject, nextSeparator, c.Plan())
 }
+
+// Equal reports whether two concerns say the same.
+func (c Concern) Equal(other Concern) bool { return reflect.DeepEqual(c, other) }
 
 // NeedsPerson reports whether the concern is more than a note.
 func (c Concern) NeedsPerson() bool { return c.Severity != Note }

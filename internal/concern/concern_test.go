@@ -11,7 +11,7 @@ func TestThePlanIsWhatTheNextStepWords(t *testing.T) {
 	if c.Next != "plug it in; then: holdfast repair" || !c.Plan().Has("heal") {
 		t.Errorf("%q has the plan %#v", c.Next, c.Plan())
 	}
-	if again := (Concern{}).With(c.Plan()...); again != c {
+	if again := (Concern{}).With(c.Plan()...); !again.Equal(c) {
 		t.Errorf("%#v differs from %#v", again, c)
 	}
 	c.Next = "call the operator"

@@ -25,7 +25,8 @@ func bundle(due []notify.Notice, told notify.Reminders, look Look) (all []messag
 		case news.covers == nil:
 			news = message{n, []notify.Notice{one, {Condition: notify.Condition{Key: lastNews, Once: true}}}}
 		default:
-			news.Subject, news.Next = news.String()+". Also, "+n.Subject, n.Next
+			news.Subject = news.String() + ". Also, " + n.Subject
+			news.Concern = news.With(n.Plan()...)
 			news.covers = append(news.covers, one)
 		}
 	}

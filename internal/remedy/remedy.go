@@ -2,92 +2,135 @@ package remedy
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
-
-	"holdfast/internal/system/shell"
 )
 
 // Kind says what a remedy does. Code decides by it, and the web page finds its translation by it.
 type Kind string
 
-// Remedy is one thing that a person can do.
+// Remedy is one thing that a person can do. Its words are English, and only people read them.
 type Remedy struct {
-	Kind    Kind
-	Text    string   // the English words, which only people read; the command follows them, or stands at Here
-	Command Command  // nil for something that is done by hand
-	Names   []string // the folders, operators or copies that it is about
+	Kind    Kind      `json:"kind"`                // such as plug_in; empty for a step that has only words
+	If      string    `json:"condition,omitempty"` // when the step is right, such as "if the disk is lost"; the text has these words too
+	Text    string    `json:"text"`                // {command} in it marks the place of each command; without that, the command follows
+	Command Command   `json:"arguments,omitempty"` // of holdfast; a word in capitals is for the reader to fill in
+	More    []Command `json:"more,omitempty"`      // the arguments of further commands that the text names
+	Names   []string  `json:"names,omitempty"`     // the folders, operators or copies that it is about
 
-	// Destroys says that the remedy deletes data, or gives up the chance to get some back.
-	Destroys bool
+	Destroys bool `json:"destroys,omitempty"` // it deletes data, or gives up the chance to get some back
 }
 
-// Here marks the place of the command in a Text.
-const Here = "{command}"
+// Here marks the place of a command in a Text. No path or name can contain it.
+const Here = "\x00"
 
-// String returns the text and the command.
-func (r Remedy) String() string {
-	if before, after, found := strings.Cut(r.Text, Here); found {
-		return before + r.Command.String() + after
+// Stepf words a remedy as fmt.Sprintf does. Commands among the arguments stay values, and so do those of remedies and
+// plans. The first is the remedy's own. The format must take its arguments in their order.
+func Stepf(format string, args ...any) (r Remedy) {
+	var commands []Command
+	for i, arg := range args {
+		if part, ok := arg.(sentence); ok {
+			text, named := part.words()
+			args[i] = text
+			commands = append(commands, named...)
+		}
 	}
-	if r.Text == "" || r.Command == nil {
-		return r.Text + r.Command.String()
+	r.Text = fmt.Sprintf(format, args...)
+	if len(commands) > 0 {
+		r.Command = commands[0]
 	}
-	return r.Text + ": " + r.Command.String()
+	if len(commands) > 1 {
+		r.More = commands[1:]
+	}
+	return r
+}
+
+// sentence is a Command, a Remedy or a Plan. Its text has one mark for each of its commands.
+type sentence interface {
+	words() (text string, commands []Command)
+}
+
+func (r Remedy) words() (text string, commands []Command) {
+	if r.Command == nil {
+		return r.Text, nil
+	}
+	commands = append([]Command{r.Command}, r.More...)
+	switch {
+	case strings.Contains(r.Text, Here):
+		return r.Text, commands
+	case r.Text == "":
+		return Here, commands
+	}
+	return r.Text + ": " + Here, commands
+}
+
+// String returns the words, with each command in its place.
+func (r Remedy) String() string { return fill(r.words()) }
+
+func fill(text string, commands []Command) string {
+	var line strings.Builder
+	for _, c := range commands {
+		before, after, _ := strings.Cut(text, Here)
+		line.WriteString(before + c.String())
+		text = after
+	}
+	return line.String() + text
+}
+
+// IsZero reports whether the remedy says nothing.
+func (r Remedy) IsZero() bool { return r.Text == "" && r.Command == nil }
+
+// BeginsWithCommand reports whether no words stand before the command.
+func (r Remedy) BeginsWithCommand() bool {
+	return r.Command != nil && strings.HasPrefix(cmp.Or(r.Text, Here), Here)
+}
+
+// As returns the remedy with a kind.
+func (r Remedy) As(kind Kind) Remedy {
+	r.Kind = kind
+	return r
+}
+
+// When returns the remedy under a condition, such as "if the disk is lost".
+func (r Remedy) When(condition string) Remedy {
+	r.If = condition
+	if text, _ := r.words(); text == Here {
+		return r.After(condition + ": ")
+	}
+	return r.After(condition + ", ")
+}
+
+// OnlyIf returns the remedy if it applies, and else one that says nothing.
+func (r Remedy) OnlyIf(applies bool) Remedy {
+	if applies {
+		return r
+	}
+	return Remedy{}
 }
 
 // After returns the remedy with some words before its own.
 func (r Remedy) After(words string) Remedy {
-	r.Text = words + cmp.Or(r.Text, Here)
+	text, _ := r.words()
+	r.Text = words + text
 	return r
 }
 
-// Command is the arguments of this program, unquoted. A word in capitals, such as KIT, is for the reader to fill in.
-type Command []string
-
-// With returns the command with more arguments.
-func (c Command) With(args ...string) Command { return slices.Concat(c, args) }
-
-// String returns a line for a shell. It is empty for a nil command.
-func (c Command) String() string {
-	if c == nil {
-		return ""
-	}
-	words := []string{"holdfast"}
-	for _, arg := range c {
-		words = append(words, shell.Quote(arg))
-	}
-	return strings.Join(words, " ")
+// Then returns the remedy with more words after its own, which Stepf words.
+func (r Remedy) Then(format string, args ...any) Remedy {
+	whole := Stepf("%v%v", r, Stepf(format, args...))
+	r.Text, r.Command, r.More = whole.Text, whole.Command, whole.More
+	return r
 }
 
-// Plan is the remedies for one situation, the most promising first.
-type Plan []Remedy
-
-// Ordered returns the remedies in the order in which they are shown: those that destroy come after all that save.
-//
-// SPEC: A remedy that destroys comes only after every remedy that saves.
-func (p Plan) Ordered() Plan {
-	var saving, destroying Plan
-	for _, r := range p {
-		if r.Destroys {
-			destroying = append(destroying, r)
-		} else {
-			saving = append(saving, r)
-		}
+// Each returns the remedy with a change to each of its commands.
+func (r Remedy) Each(change func(Command) Command) Remedy {
+	if r.Command != nil {
+		r.Command = change(r.Command)
 	}
-	return append(saving, destroying...)
-}
-
-// Has reports whether the plan has a remedy of one of some kinds.
-func (p Plan) Has(kinds ...Kind) bool {
-	return slices.ContainsFunc(p, func(r Remedy) bool { return slices.Contains(kinds, r.Kind) })
-}
-
-// String words the ordered plan for a terminal or an alarm.
-func (p Plan) String() string {
-	var parts []string
-	for _, r := range p.Ordered() {
-		parts = append(parts, r.String())
+	r.More = slices.Clone(r.More)
+	for i, c := range r.More {
+		r.More[i] = change(c)
 	}
-	return strings.Join(parts, "; ")
+	return r
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 )
 
 // This file holds the verdict and the next steps in words.
@@ -15,7 +16,7 @@ type Finding struct {
 	Names       []string // of the participants that it is about
 	Text        string
 	NeedsPerson bool
-	Next        string // a step, if it needs a person
+	Next        remedy.Remedy // a step, if it needs a person
 }
 
 // FindingKind tells findings apart, so that a page can word them in its own language.
@@ -44,10 +45,10 @@ func (r *Report) Findings() (all []Finding) {
 	}
 	if weak := slices.DeleteFunc(r.Rows(), func(row Row) bool { return !row.LacksMargin() }); len(weak) > 0 {
 		text := "the margin of " + prose.Plural(len(weak), "vault") + " is reduced"
-		all = append(all, Finding{Weak, nil, text, true, "ask the owner of each vault with a reduced margin to run: holdfast status"})
+		all = append(all, Finding{Weak, nil, text, true, remedy.Stepf("ask the owner of each vault with a reduced margin to run: %v", remedy.Command{"status"})})
 	}
 	if unknown := r.in(Unknown); len(unknown) > 0 {
-		const next = "this node may still be catching up, so look again in ten minutes; if that does not help, run: holdfast node doctor"
+		next := remedy.Stepf("this node may still be catching up, so look again in ten minutes; if that does not help, run: %v", remedy.Command{"node", "doctor"})
 		all = append(all, Finding{Unjudged, labelsOf(unknown), "this node cannot judge the backups of " + labels(unknown), true, next})
 	}
 	if onTime := len(r.in(OnTime)); len(all) == 0 && onTime > 0 {
@@ -94,13 +95,13 @@ func subject(some []Participant) string {
 }
 
 // Next returns the step for a participant that has missed a backup or is silent.
-func (p Participant) Next() string {
+func (p Participant) Next() remedy.Remedy {
 	if p.Self {
-		return "on the machine that makes your backups, run: holdfast status"
+		return remedy.Stepf("on the machine that makes your backups, run: %v", remedy.Command{"status"})
 	}
 	ask := "ask " + p.Label + " to run \"holdfast status\" on its own machine"
 	if p.State != Silent {
-		return ask
+		return remedy.Remedy{Text: ask}
 	}
-	return ask + "; if it has left for good, each operator runs: holdfast network remove " + p.Fingerprint
+	return remedy.Stepf("%s; if it has left for good, each operator runs: %v", ask, remedy.Command{"network", "remove", p.Fingerprint})
 }

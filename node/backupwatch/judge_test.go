@@ -173,7 +173,7 @@ func TestFindings(t *testing.T) {
 		var got []string
 		for _, f := range c.report.Findings() {
 			got = append(got, f.Text)
-			if f.NeedsPerson != c.needsPerson || f.NeedsPerson == (f.Next == "") {
+			if f.NeedsPerson != c.needsPerson || f.NeedsPerson == (f.Next.IsZero()) {
 				t.Errorf("%+v", f)
 			}
 		}

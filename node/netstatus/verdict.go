@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node/backupwatch"
 	"holdfast/p2p/denial"
 	"holdfast/p2p/network"
@@ -12,7 +13,9 @@ import (
 )
 
 // HintOwnNode is the step if this machine's node does not answer.
-const HintOwnNode = "your own node cannot be reached; on its machine, run: holdfast node doctor"
+func HintOwnNode() remedy.Remedy {
+	return remedy.Stepf("your own node cannot be reached; on its machine, run: %v", remedy.Command{"node", "doctor"})
+}
 
 // Verdict adds to the findings on backups whether the operators can be reached. It is never empty, and begins
 // with the backups if they need a person.
@@ -85,26 +88,26 @@ func (c Headcount) reachText() string {
 const fewOperators = 4
 
 // nextForOperators returns the next step about the operators; empty if there is none.
-func nextForOperators(rows []census.Row) string {
+func nextForOperators(rows []census.Row) remedy.Remedy {
 	c, operator := HeadcountOf(rows), false
 	for _, r := range rows {
 		switch {
 		case !r.Self:
 		case r.State == network.Removed:
-			return "this participant was removed; to store again, ask an operator for a new invitation"
+			return remedy.Stepf("this participant was removed; to store again, ask an operator for a new invitation")
 		case r.Operator && !r.Reachable() && r.AwayUntil().IsZero():
-			return HintOwnNode
+			return HintOwnNode()
 		default:
 			operator = r.Votes()
 		}
 	}
 	switch {
 	case len(c.refused) > 0:
-		return "ask each of these operators to run \"node doctor\" on its own machine"
+		return remedy.Stepf("ask each of these operators to run \"node doctor\" on its own machine")
 	case len(c.Unreachable) > 0:
-		return "ask each operator that cannot be reached to run \"node doctor\" on its own machine"
+		return remedy.Stepf("ask each operator that cannot be reached to run \"node doctor\" on its own machine")
 	case c.Operators < fewOperators && operator:
-		return fmt.Sprintf("a vault should have %d operators or more; next: holdfast network invite NAME", fewOperators)
+		return remedy.Stepf("a vault should have %d operators or more; next: %v", fewOperators, remedy.Command{"network", "invite", "NAME"})
 	}
-	return ""
+	return remedy.Remedy{}
 }

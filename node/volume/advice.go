@@ -26,8 +26,8 @@ var (
 const mendDisk remedy.Kind = "mend_disk"
 
 // mendOr words a step that keeps a volume, and the remedy for one that is lost.
-func mendOr(step string, ifLost remedy.Remedy) string {
-	return remedy.Plan{{Kind: mendDisk, Text: step}, ifLost}.String()
+func mendOr(step, ifLost remedy.Remedy) remedy.Remedy {
+	return remedy.Stepf("%v; %v", step, ifLost)
 }
 
 // ReasonOf is what is said about a volume that is paused. One whose disk has a fault is there.
@@ -81,47 +81,48 @@ func kindOf(why error) probe.Kind {
 }
 
 // AdviceOnOther says what to do about a volume besides the main one.
-func AdviceOnOther(why error) string {
+func AdviceOnOther(why error) remedy.Remedy {
 	if why != nil && (errors.As(why, new(*probe.Fault)) || probe.KindOf(why) != 0) {
 		return AdviceOn(why)
 	}
-	return mendOr("mount its disk again, or: holdfast node volume resume NAME", remedy.RemoveVolume("if the disk is lost for good", "NAME"))
+	return mendOr(remedy.Stepf("mount its disk again, or: %v", remedy.Command{"node", "volume", "resume", "NAME"}), remedy.RemoveVolume("if the disk is lost for good", "NAME"))
 }
 
 // AdviceOn says what to do about a fault. What goes by itself needs no command.
-func AdviceOn(why error) string {
+func AdviceOn(why error) remedy.Remedy {
 	switch {
 	case errors.Is(why, errNoLedgers):
-		return mendOr("if the folder ledger was moved or is on another disk, put it back",
+		return mendOr(remedy.Stepf("if the folder ledger was moved or is on another disk, put it back"),
 			remedy.NewVolume("otherwise stop the node and give it a new vote key; the shards stay"))
 	case errors.Is(why, errForeign):
-		return mendOr("mount this node's own disk", remedy.NewVolume("if that is lost, stop the node, move this one elsewhere and run "+remedy.Here))
+		return mendOr(remedy.Stepf("mount this node's own disk"), remedy.NewVolume("if that is lost, stop the node, move this one elsewhere and run "+remedy.Here))
 	case errors.Is(why, disk.ErrMarker):
-		return mendOr("restart the node: it recreates the marker if the ledgers on the volume belong to this node",
+		return mendOr(remedy.Stepf("restart the node: it recreates the marker if the ledgers on the volume belong to this node"),
 			remedy.NewVolume("if they are lost too, stop it and run"))
 	case errors.Is(why, syscall.EMFILE), errors.Is(why, syscall.ENFILE):
-		return "raise the limit of open files (LimitNOFILE= of the service); the node tries again by itself"
+		return remedy.Stepf("raise the limit of open files (LimitNOFILE= of the service); the node tries again by itself")
 	case errors.Is(why, linkguard.ErrForeignLink):
-		return linkguard.Advice
+		return remedy.Remedy{Text: linkguard.Advice}
 	}
 	switch kindOf(why) {
 	case probe.Still:
-		return "look at the system's log (dmesg), the disk and its cable; the node resumes when the disk responds again"
+		return remedy.Stepf("look at the system's log (dmesg), the disk and its cable; the node resumes when the disk responds again")
 	case probe.ReadOnly:
-		return "look at the system's log (dmesg) for the error behind it, check the file system (fsck), mount it for writing again, and start the node again"
+		return remedy.Stepf("look at the system's log (dmesg) for the error behind it, check the file system (fsck), mount it for writing again, and start the node again")
 	case probe.Full:
 		const room = "make room on the disk: bytes (df) or inodes (df -i), whichever is used up; "
 		if errors.Is(why, store.ErrPaused) {
-			return room + "the node tries again by itself"
+			return remedy.Stepf("%sthe node tries again by itself", room)
 		}
-		return room + "stored data is still served"
+		return remedy.Stepf("%sstored data is still served", room)
 	case probe.Denied:
-		return "make the user that the node runs as the owner of the volume's folder and its contents (chown -R)"
+		return remedy.Stepf("make the user that the node runs as the owner of the volume's folder and its contents (chown -R)")
 	case probe.Failing:
-		return "look at the system's log (dmesg) and at the disk's health (smartctl); the node tries again by itself"
+		return remedy.Stepf("look at the system's log (dmesg) and at the disk's health (smartctl); the node tries again by itself")
 	}
 	if errors.Is(why, fs.ErrNotExist) {
-		return mendOr("mount the disk again", remedy.NewVolume("if it is lost, stop the node and run"))
+		return mendOr(remedy.Stepf("mount the disk again"), remedy.NewVolume("if it is lost, stop the node and run"))
 	}
-	return mendOr("run holdfast node doctor to find the cause; the node tries again by itself", remedy.NewVolume("if the disk is lost, stop the node and run"))
+	return mendOr(remedy.Stepf("run %v to find the cause; the node tries again by itself",
+		remedy.Command{"node", "doctor"}), remedy.NewVolume("if the disk is lost, stop the node and run"))
 }

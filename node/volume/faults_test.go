@@ -47,7 +47,7 @@ func TestDiskStandsStill(t *testing.T) {
 
 		thaw := stall(b, two)
 		must(t, b.Volume.Watch(t.Context()))
-		if v := b.State("two"); v.State != volume.StatePaused || b.Volume.Paused() != nil || volume.AdviceOnOther(v.Err) == "" {
+		if v := b.State("two"); v.State != volume.StatePaused || b.Volume.Paused() != nil || volume.AdviceOnOther(v.Err).IsZero() {
 			t.Errorf("the second: %+v, node %v", v, b.Volume.Paused())
 		}
 		b.WantShard(s, onMain)

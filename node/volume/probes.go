@@ -183,7 +183,7 @@ func (v *Probes) tell(ctx context.Context, dir string, f *probe.Fault) {
 	case f == nil:
 		v.log.InfoContext(ctx, "the disk is writable again", "folder", dir)
 	default:
-		v.log.ErrorContext(ctx, "the disk is not writable", "folder", dir, "error", f, "hint", AdviceOn(f))
+		v.log.ErrorContext(ctx, "the disk is not writable", "folder", dir, "error", f, "hint", AdviceOn(f).String())
 	}
 }
 

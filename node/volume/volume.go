@@ -93,7 +93,7 @@ func Open(ctx context.Context, c Config) (*Volume, error) {
 	}
 	v.parts, v.why = p, err
 	if err != nil {
-		v.Log.Error("volume is missing: no shards are accepted, and nothing is written to its path", "error", err, "hint", AdviceOn(err))
+		v.Log.Error("volume is missing: no shards are accepted, and nothing is written to its path", "error", err, "hint", AdviceOn(err).String())
 	}
 	return v, nil
 }
@@ -183,7 +183,7 @@ func (v *Volume) pause(p *Stores, why error) {
 		defer v.mu.Unlock()
 		v.busy = false
 	})
-	v.Log.Error("volume paused: no shards are accepted, and nothing is written to its path", "error", why, "hint", AdviceOn(why))
+	v.Log.Error("volume paused: no shards are accepted, and nothing is written to its path", "error", why, "hint", AdviceOn(why).String())
 }
 
 // Watch looks whether the volume is still there, or there again.
@@ -216,7 +216,7 @@ func (v *Volume) stay(err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.why.Error() != err.Error() {
-		v.Log.Error("volume stays paused", "error", err, "hint", AdviceOn(err))
+		v.Log.Error("volume stays paused", "error", err, "hint", AdviceOn(err).String())
 	}
 	v.why = err
 }

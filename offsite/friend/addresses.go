@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/p2p/friendrpc"
 	"holdfast/p2p/reach"
@@ -91,8 +92,9 @@ func (h Holding) unanswered(its string, now time.Time) []concern.Concern {
 	if len(h.Calls) == 0 || h.Patience == 0 || now.Sub(h.Heard) <= h.Patience {
 		return nil
 	}
-	return []concern.Concern{{Kind: KindUnanswered, Severity: concern.Warning, Wait: routerWait,
+	return []concern.Concern{concern.Concern{Kind: KindUnanswered, Severity: concern.Warning, Wait: routerWait,
 		Subject: fmt.Sprintf("the owner of %s has answered no call at %s since %s: that machine is off, or its address has changed",
 			its, h.Calls[0], typed.FormatTime(h.Heard)),
-		Next: "ring its owner, whose holdfast status shows how to print a new line; then: holdfast offsite keep --call LINE"}}
+	}.With(remedy.Stepf("ring its owner, whose %v shows how to print a new line", remedy.Command{"status"}),
+		remedy.Stepf("then: %v", remedy.Command{"offsite", "keep", "--call", "LINE"}))}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/concern"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/stall"
 	"holdfast/internal/typed"
 	"holdfast/offsite/friend/keptstore"
@@ -102,17 +102,18 @@ func (s Survey) Concerns() (all []concern.Concern) {
 func (s Survey) ofService() (all []concern.Concern) {
 	switch {
 	case !s.Runs:
-		return []concern.Concern{{Kind: KindService, Severity: concern.Critical,
-			Subject: "the service does not run, so no backup can arrive", Next: "holdfast offsite keep --start"}}
+		return []concern.Concern{concern.Concern{Kind: KindService, Severity: concern.Critical,
+			Subject: "the service does not run, so no backup can arrive"}.With(remedy.Command{"offsite", "keep", "--start"}.Step())}
 	case s.Report.Failure != "":
 		all = append(all, concern.Concern{Kind: KindService, Severity: concern.Critical, Wait: bootWait,
-			Subject: "the service for kept copies cannot listen: " + s.Report.Failure, Next: "free that port, or choose another: holdfast offsite keep --listen PORT"})
+			Subject: "the service for kept copies cannot listen: " + s.Report.Failure}.With(remedy.Stepf("free that port, or choose another: %v",
+			remedy.Command{"offsite", "keep", "--listen", "PORT"})))
 	}
 	switch {
 	case s.Report.ClockJumped:
 		all = append(all, concern.Concern{Kind: KindClock, Severity: concern.Warning,
 			Subject: "this machine's clock has jumped, so no lock of a kept copy counts as ended",
-			Next:    "set the clock; if it is right now: holdfast offsite keep --start"})
+		}.With(remedy.Stepf("set the clock"), remedy.Command{"offsite", "keep", "--start"}.Step().When("if it is right now")))
 	case s.Report.ClockLead > 7*day:
 		all = append(all, concern.Concern{Kind: KindClock, Severity: concern.Note,
 			Subject: "this machine's clock is over a week later than when the service for kept copies last ran",
@@ -122,20 +123,20 @@ func (s Survey) ofService() (all []concern.Concern) {
 }
 
 // Command returns the command line that is about the space.
-func (s Space) Command(flags string) string {
-	return "holdfast offsite keep --name " + shell.Quote(s.Label()) + " " + flags
+func (s Space) Command(flags ...string) remedy.Command {
+	return remedy.Command{"offsite", "keep", "--name", s.Label()}.With(flags...)
 }
 
 // DiskStep is the way on for a folder that cannot be used.
-func (s Space) DiskStep() string {
-	return "mount its disk; if that is dead, or the folder has moved: " + s.Command("--move-here DIR")
+func (s Space) DiskStep() remedy.Remedy {
+	return remedy.Stepf("mount its disk; if that is dead, or the folder has moved: %v", s.Command("--move-here", "DIR"))
 }
 
 func (h Holding) concerns(now time.Time, at []reach.Endpoint) (all []concern.Concern) {
 	its := "the copy kept as " + h.Label()
 	if h.Fault != nil {
-		return []concern.Concern{{Kind: KindDisk, Severity: concern.Critical, Wait: bootWait,
-			Subject: fmt.Sprintf("%s cannot be used: %s: %v", its, h.Folder(), h.Fault), Next: h.DiskStep()}}
+		return []concern.Concern{concern.Concern{Kind: KindDisk, Severity: concern.Critical, Wait: bootWait,
+			Subject: fmt.Sprintf("%s cannot be used: %s: %v", its, h.Folder(), h.Fault)}.With(h.DiskStep())}
 	}
 	all = h.ofCheck(its)
 	if !h.Rebuilt.IsZero() && now.Sub(h.Rebuilt) < notice {
@@ -156,7 +157,7 @@ func (h Holding) obstacles(its string, now time.Time, at []reach.Endpoint) (all 
 			Next:    "ring its owner: that machine may be off, broken, or in a thief's hands, or an address may have changed"}
 		switch {
 		case !h.IsPaired():
-			c.Next = "its line was not used; send the owner another: " + h.Command("--new-line")
+			c = c.With(remedy.Stepf("its line was not used; send the owner another: %v", h.Command("--new-line")))
 		case h.IsFirstUpload:
 			c.Subject = fmt.Sprintf("a first upload to %s is making progress, but no whole backup has arrived since %s", its, typed.FormatTime(later(h.Arrived, h.Made)))
 			c.Next = "ask its owner to confirm that upload, and leave this machine on until it has finished"
@@ -167,7 +168,7 @@ func (h Holding) obstacles(its string, now time.Time, at []reach.Endpoint) (all 
 	if h.hasLostAddress(at) {
 		all = append(all, concern.Concern{Kind: KindAddress, Severity: concern.Warning, Wait: routerWait,
 			Subject: fmt.Sprintf("this machine is no longer at %s, where the owner of %s looks for it", h.Told[0], its),
-			Next:    "send the owner the line of " + h.Command("--address-line") + "; a dynamic DNS name lasts: " + h.Command("--host-name NAME")})
+		}.With(remedy.Stepf("send the owner the line of %v; a dynamic DNS name lasts: %v", h.Command("--address-line"), h.Command("--host-name", "NAME"))))
 	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/destination"
 	"holdfast/p2p/friendrpc"
 )
@@ -18,15 +19,15 @@ func (h Holding) ofRoom(its string) []concern.Concern {
 	used := h.Counted()
 	limit := limitOf(h.Offer, used, h.Room)
 	why := fmt.Sprintf("%s of %s are used", prose.FormatSize(used), prose.FormatSize(h.Offer))
-	next := "offer more: " + h.Command("--offer "+destination.OfferFor(max(h.Wants, used, h.Offer))) + "; or, after a theft: " + h.Command("--drop-after TIME")
+	next := remedy.Stepf("offer more: %v; or, after a theft: %v", h.Command("--offer", destination.OfferFor(max(h.Wants, used, h.Offer))), h.Command("--drop-after", "TIME"))
 	if limit < h.Offer {
-		why, next = "its disk is nearly full", "free some space on the disk of "+h.Dir
+		why, next = "its disk is nearly full", remedy.Stepf("free some space on the disk of %s", h.Dir)
 	}
 	switch {
 	case !h.Refused.IsZero() || h.Wants > limit:
-		return []concern.Concern{{Kind: KindFull, Severity: concern.Warning, Subject: "a backup did not fit into " + its + ": " + why, Next: next}}
+		return []concern.Concern{concern.Concern{Kind: KindFull, Severity: concern.Warning, Subject: "a backup did not fit into " + its + ": " + why}.With(next)}
 	case friendrpc.IsNearlyFull(used, limit):
-		return []concern.Concern{{Kind: KindNearlyFull, Severity: concern.Warning, Subject: "the space of " + its + " is nearly full: " + why, Next: next}}
+		return []concern.Concern{concern.Concern{Kind: KindNearlyFull, Severity: concern.Warning, Subject: "the space of " + its + " is nearly full: " + why}.With(next)}
 	}
 	return nil
 }

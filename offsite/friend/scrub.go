@@ -90,13 +90,13 @@ func (h Holding) ofCheck(its string) []concern.Concern {
 	switch {
 	case len(h.Check.Troubles) > 0:
 		c.Subject = its + " has failed its check: " + strings.Join(h.Check.Troubles, "; ")
-		c.Next = remedy.Plan{
+		c = c.With(remedy.Plan{
 			{Kind: ringOwner, Text: "ring its owner, whose next holdfast offsite run sends again what is damaged or missing (if not, with --read-all)"},
 			{Kind: checkNow, Text: "then", Command: check},
-		}.String()
+		}...)
 	case h.Findings.Unchecked:
 		c.Subject, c.Wait = "some files of "+its+" are missing or damaged", bootWait
-		c.Next = remedy.Plan{{Kind: checkNow, Text: "find out what it lacks", Command: check}}.String()
+		c = c.With(remedy.Stepf("find out what it lacks: %v", check).As(checkNow))
 	default:
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/internal/remedy"
 	"holdfast/p2p"
 )
 
@@ -37,20 +38,22 @@ func (r reworded) Error() string { return r.text }
 func (r reworded) Unwrap() error { return r.err }
 
 // HintAsk is the step for a refusal that only the node's operator can end.
-const HintAsk = "ask the operators that refuse to run holdfast node doctor, and then try again"
+func HintAsk() remedy.Remedy {
+	return remedy.Stepf("ask the operators that refuse to run %v, and then try again", remedy.Command{"node", "doctor"})
+}
 
 // Next says what to do about an error for which In is true.
-func Next(err error) string {
+func Next(err error) remedy.Remedy {
 	e, ok := errors.AsType[*Error](err)
 	if ok && e.SetBack {
-		return "ask the operators whether nodes are away or were restored from old images"
+		return remedy.Stepf("ask the operators whether nodes are away or were restored from old images")
 	}
 	if ok && e.AllVotesLost {
-		return "the nodes may have been set back to an older image; ask their operators for the newest disks, and read those with " +
-			"holdfast recover --offline --from DISK --phrase-file KIT --target DIR; further backups need a new vault"
+		return remedy.Stepf("the nodes may have been set back to an older image; ask their operators for the newest disks, and read those with %v; further backups need a new vault",
+			remedy.Command{"recover", "--offline", "--from", "DISK", "--phrase-file", "KIT", "--target", "DIR"})
 	}
 	if errors.Is(err, p2p.ErrNetwork) {
-		return "the node belongs to another network: check its address, and the network's name"
+		return remedy.Stepf("the node belongs to another network: check its address, and the network's name")
 	}
-	return HintAsk
+	return HintAsk()
 }

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/store/seats"
 )
@@ -38,16 +39,16 @@ const (
 )
 
 // Command returns the owner's command.
-func (m Mend) Command() string {
+func (m Mend) Command() remedy.Remedy {
 	switch m {
 	case Follow:
-		return "holdfast vault change --follow-network --phrase-file KIT"
+		return remedy.Command{"vault", "change", "--follow-network", "--phrase-file", "KIT"}.Step()
 	case Renew:
-		return "holdfast vault change --renew --phrase-file KIT"
+		return remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}.Step()
 	case Move:
-		return "holdfast vault move"
+		return remedy.Command{"vault", "move"}.Step()
 	default:
-		return "holdfast status"
+		return remedy.Command{"status"}.Step()
 	}
 }
 

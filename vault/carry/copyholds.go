@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
 )
@@ -27,13 +28,13 @@ func (c *Copy) passHolds(ctx context.Context, pairs []pair) error {
 	name := c.to.Replica.Name()
 	switch _, err := c.to.Hold(ctx, wanted); {
 	case errors.Is(err, vault.ErrNoHolds):
-		c.to.Replica.Warn("copies of held snapshots are not held in vault %s, which has rules of version 1; "+
-			"upgrade it, then repeat the copy: holdfast vault change --upgrade --vault %s --phrase-file KIT", name, name)
+		c.to.Replica.Warn("copies of held snapshots are not held in vault %s, which has rules of version 1; upgrade it, then repeat the copy: %v",
+			name, remedy.Command{"vault", "change", "--upgrade", "--vault", name, "--phrase-file", "KIT"})
 	case err != nil:
 		return err
 	case weakened:
-		c.to.Replica.Warn("strict holds are plain ones in vault %s, which allows none that long; "+
-			"raise its limit, then repeat the copy: holdfast vault change --strict-holds TIME --vault %s --phrase-file KIT", name, name)
+		c.to.Replica.Warn("strict holds are plain ones in vault %s, which allows none that long; raise its limit, then repeat the copy: %v",
+			name, remedy.Command{"vault", "change", "--strict-holds", "TIME", "--vault", name, "--phrase-file", "KIT"})
 	}
 	return nil
 }

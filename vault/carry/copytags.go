@@ -2,8 +2,10 @@ package carry
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica/history"
@@ -75,8 +77,8 @@ func (c *Copy) warnUntagged(ctx context.Context, fresh []pair) {
 	}
 	for i, made := range copies {
 		if _, lost := (catalog.TagEdit{Add: fresh[i].from.Info.Tags}).On(made); len(lost.Add) > 0 {
-			c.to.Replica.Warn("copy %.8s lacks the tags %q, which were removed from an earlier copy; if keep rules need them: holdfast tag --vault %s %.8s --add TAG",
-				made.ID(), lost.Add, c.to.Replica.Profile.Name, made.ID())
+			c.to.Replica.Warn("copy %.8s lacks the tags %q, which were removed from an earlier copy; if keep rules need them: %v",
+				made.ID(), lost.Add, remedy.Command{"tag", "--vault", c.to.Replica.Profile.Name, fmt.Sprintf("%.8s", made.ID()), "--add", "TAG"})
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/internal/remedy"
 	"holdfast/snapshot/restorer"
 )
 
@@ -64,7 +65,7 @@ func (e Examiner) Warn(ctx context.Context, snap Snapshot, path string, warn fun
 		warn("%s", e.Explain(ctx, snap, f))
 	}
 	if more := len(flaws) - mostToldFlaws; more > 0 {
-		warn("snapshot %.8s has %d more missing disks or torn databases; holdfast snapshots %.8[1]s --json lists them", snap.ID(), more)
+		warn("snapshot %.8s has %d more missing disks or torn databases; %v lists them", snap.ID(), more, remedy.Command{"snapshots", fmt.Sprintf("%.8s", snap.ID()), "--json"})
 	}
 }
 

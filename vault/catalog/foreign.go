@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 )
 
 // This file holds the rule of how a choice treats what another machine has signed with this device's key.
@@ -68,6 +69,6 @@ func (cat *Catalog) warnForeign(snap Snapshot) {
 		return
 	}
 	if _, told := cat.toldRecords.LoadOrStore(snap.Link.CID, true); !told {
-		cat.Warn("snapshot %.8s has this machine's key, but was made elsewhere and may be a thief's; next: holdfast loss list", snap.ID())
+		cat.Warn("snapshot %.8s has this machine's key, but was made elsewhere and may be a thief's; next: %v", snap.ID(), remedy.Command{"loss", "list"})
 	}
 }

@@ -5,11 +5,17 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 )
 
 // NeedsGuardians follows the name of a change that a vault refuses.
-const NeedsGuardians = "needs guardians, and this vault has none: begin with holdfast guardian invite NAME, or get a new vault with holdfast vault move"
+func NeedsGuardians() remedy.Remedy { return needsGuardians() }
+
+func needsGuardians(flagsOfMove ...string) remedy.Remedy {
+	return remedy.Stepf("needs guardians, and this vault has none: begin with %v, or get a new vault with %v",
+		remedy.Command{"guardian", "invite", "NAME"}, remedy.Command{"vault", "move"}.With(flagsOfMove...))
+}
 
 // refuses reports whether a vault could never make a change as it is, even after a wait.
 func refuses(chain ledger.Chain, now time.Time, change func(next *ledger.Charter)) bool {
@@ -45,12 +51,11 @@ func RefusesReplacement(chain ledger.Chain, nodes []ident.PublicKey, now time.Ti
 }
 
 // TurnOnExpiry says how a vault without routine expiry gets it.
-func TurnOnExpiry(ch ledger.Charter) string {
-	const flag = " --expiry-after 30d"
+func TurnOnExpiry(ch ledger.Charter) remedy.Remedy {
 	next := ch
 	next.Expiry.After = 30 * 24 * 60 * 60
 	if _, err := ledger.CheckLowering(ch, ch, next); err != nil {
-		return "turning it on " + NeedsGuardians + flag
+		return remedy.Stepf("turning it on %v", needsGuardians("--expiry-after", "30d"))
 	}
-	return "to ask the guardians to turn it on: holdfast vault change" + flag + " --phrase-file KIT"
+	return remedy.Stepf("to ask the guardians to turn it on: %v", remedy.Command{"vault", "change", "--expiry-after", "30d", "--phrase-file", "KIT"})
 }

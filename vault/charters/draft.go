@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/internal/remedy"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
@@ -323,11 +324,13 @@ func (chg *Changer) asked(ctx context.Context, c Change, want ledger.Charter) (P
 		}
 		// Only their author knows whether new shares open the root secret.
 		if request.IsZero() && !ledger.SameShares(next, want) && r.Nonce != chg.nonceFor(r.Successor) {
-			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. It is not used. If you made it elsewhere or with an earlier version, keep its approvals and its wait with holdfast vault change %.8s --phrase-file FILE; if not, someone else has your recovery words: have it vetoed", r.CID().Hex(), r.CID().Hex())
+			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. It is not used. If you made it elsewhere or with an earlier version, keep its approvals and its wait with %v; if not, someone else has your recovery words: have it vetoed",
+				r.CID().Hex(), remedy.Command{"vault", "change", fmt.Sprintf("%.8s", r.CID().Hex()), "--phrase-file", "FILE"})
 			continue
 		}
 		if c.Renew && request.IsZero() && r.Nonce != chg.nonceFor(r.Successor) && slices.ContainsFunc(next.Members, chg.keepsKey) {
-			chg.Warn("request %.8s asks for the same change, but keeps old vote keys and is not known to come from this machine; it is not used. If you made it, you can complete it with holdfast vault change %.8s --phrase-file FILE", r.CID().Hex(), r.CID().Hex())
+			chg.Warn("request %.8s asks for the same change, but keeps old vote keys and is not known to come from this machine; it is not used. If you made it, you can complete it with %v",
+				r.CID().Hex(), remedy.Command{"vault", "change", fmt.Sprintf("%.8s", r.CID().Hex()), "--phrase-file", "FILE"})
 			continue
 		}
 		// Members refuse what an older holdfast has asked for: it is asked for anew.

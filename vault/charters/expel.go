@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
 )
@@ -43,16 +44,16 @@ func (chg *Changer) checkSeated(operators []ident.PublicKey) error {
 func (chg *Changer) warnOfHolders(next ledger.Charter, c Change) {
 	for _, o := range slices.AppendSeq(slices.Clone(c.Remove), maps.Keys(c.Replace)) {
 		if _, seated := next.Member(o); !seated && next.Admits(o) && !slices.Contains(c.Admit, o) {
-			chg.Warn("%s is still allowed to hold shards; %s", holders.OperatorName(chg.Replica, o), chg.howToExpel(next, o))
+			chg.Warn("%s is still allowed to hold shards; %v", holders.OperatorName(chg.Replica, o), chg.howToExpel(next, o))
 		}
 	}
 }
 
 // howToExpel says how an operator that a successor still admits can be removed.
-func (chg *Changer) howToExpel(next ledger.Charter, operator ident.PublicKey) string {
+func (chg *Changer) howToExpel(next ledger.Charter, operator ident.PublicKey) remedy.Remedy {
 	next.Admitted = slices.DeleteFunc(slices.Clone(next.Admitted), func(o ident.PublicKey) bool { return o == operator })
 	if len(next.Guardians) == 0 && chg.Chain().Waiting(next, chg.Council().Now()).Check() != nil {
-		return "ending that " + NeedsGuardians
+		return remedy.Stepf("ending that %v", NeedsGuardians())
 	}
-	return fmt.Sprintf("to end that: holdfast vault change --remove-operator %s --phrase-file FILE", operator)
+	return remedy.Stepf("to end that: %v", remedy.Command{"vault", "change", "--remove-operator", operator.String(), "--phrase-file", "FILE"})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/seal"
@@ -77,7 +78,8 @@ func (chg *Changer) RenewReaders(ctx context.Context, e seal.Entropy) (renewed i
 			continue
 		}
 		if err := local.CheckIndex(g.Index); err != nil {
-			chg.Warn("device %s cannot be given the vault's new key (%v); next: holdfast vault device revoke %s --phrase-file FILE", g.Name, err, g.Device)
+			chg.Warn("device %s cannot be given the vault's new key (%v); next: %v",
+				g.Name, err, remedy.Command{"vault", "device", "revoke", g.Device.String(), "--phrase-file", "FILE"})
 			continue
 		}
 		_, err := chg.enrolWhile(ctx, e, signed, g, func() bool {

@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/seal"
@@ -71,7 +72,7 @@ func (chg *Changer) rescue(ctx context.Context, e seal.Entropy, c Change) (Chang
 	out.Done = true
 	if out.Rescue.Certain && !chg.rescuedForCertain() {
 		out.Rescue.Certain = false
-		chg.Warn("too few members took part in the rescue to prove that no backup was left out: compare holdfast snapshots")
+		chg.Warn("too few members took part in the rescue to prove that no backup was left out: compare %v", remedy.Command{"snapshots"})
 	}
 	if err := chg.settleIn(ctx, e); err != nil {
 		return out, err

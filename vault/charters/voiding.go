@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
 )
@@ -41,7 +42,7 @@ func (chg *Changer) AnnounceVoiding(ctx context.Context, voids func(requests.Cas
 			return ctx.Err()
 		}
 		if err != nil {
-			chg.Warn("cannot list the open requests, which this may void: %v; check afterwards with holdfast release list --all", err)
+			chg.Warn("cannot list the open requests, which this may void: %v; check afterwards with %v", err, remedy.Command{"release", "list", "--all"})
 		}
 		open = slices.DeleteFunc(open, func(k requests.Case) bool {
 			return k.Request.Charter != chg.Charter().CID() || !voids(k) || slices.Contains(chg.announced.requests, k.Request.CID())
@@ -67,7 +68,7 @@ func (chg *Changer) review(ctx context.Context, open []requests.Case) (asked boo
 		return chg.Reviewer.ReviewVoiding(ctx, open)
 	}
 	for _, k := range open {
-		chg.Warn("this voids request %.8s; to ask again, %s", k.ID(), AskAgain(k))
+		chg.Warn("this voids request %.8s; to ask again, %v", k.ID(), AskAgain(k))
 	}
 	return false, nil
 }
@@ -85,14 +86,14 @@ func (chg *Changer) voidedBy(next ledger.Charter) func(requests.Case) bool {
 }
 
 // AskAgain says how a void request is made anew.
-func AskAgain(k requests.Case) string {
+func AskAgain(k requests.Case) remedy.Remedy {
 	switch {
 	case k.Request.Kind == ledger.RequestCharter:
-		return "repeat the holdfast vault change command that made it"
+		return remedy.Stepf("repeat the %v command that made it", remedy.Command{"vault", "change"})
 	case k.Request.Kind == ledger.RequestExpiry:
-		return "repeat the holdfast forget command that made it, or wait for the job's next run"
+		return remedy.Stepf("repeat the %v command that made it, or wait for the job's next run", remedy.Command{"forget"})
 	case len(k.Request.Targets) == 1:
-		return fmt.Sprintf("run holdfast forget %.8s --apply", k.Request.Targets[0].Hex())
+		return remedy.Stepf("run %v", remedy.Command{"forget", fmt.Sprintf("%.8s", k.Request.Targets[0].Hex()), "--apply"})
 	}
-	return "repeat the holdfast forget command that made it"
+	return remedy.Stepf("repeat the %v command that made it", remedy.Command{"forget"})
 }

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/vault/object"
@@ -77,8 +78,9 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 		},
 		FalsePlace: fet.Accuse, IllCoded: fet.reportIllCoded, Stragglers: fet.Stragglers,
 		Salvaged: func(segment ident.CID) {
-			text := fmt.Sprintf("segment %.8s has too few intact shards left and was rebuilt from damaged ones: run holdfast check", segment.Hex())
-			fet.Warn("%s", fet.Options.Terms.Of(text, "some data has too few intact pieces left, and was rebuilt from damaged ones: run holdfast check"))
+			text := fmt.Sprintf("segment %.8s has too few intact shards left and was rebuilt from damaged ones", segment.Hex())
+			text = fet.Options.Terms.Of(text, "some data has too few intact pieces left, and was rebuilt from damaged ones")
+			fet.Warn("%s: run %v", text, remedy.Command{"check"})
 		},
 	}
 }

@@ -3,6 +3,7 @@ package failure
 import (
 	"errors"
 
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/replica"
@@ -11,7 +12,7 @@ import (
 // LapseError says that this device was revoked, or that its grant has ended.
 type LapseError struct {
 	Err  error
-	Next string // how it gets its rights back
+	Next remedy.Plan // how it gets its rights back
 }
 
 func (e *LapseError) Error() string { return e.Err.Error() }
@@ -26,22 +27,21 @@ func Lapse(s *vault.Session, err error) *LapseError {
 	_, enrolled := s.Replica.History.Grants[s.Replica.Device()]
 	switch {
 	case errors.Is(err, ledger.ErrRevoked):
-		join := "holdfast vault join --name " + s.Replica.Name()
-		if g.Rights == ledger.Gateway {
-			join += " --rights gateway"
-		}
-		return &LapseError{err, "the owner has revoked this device; to enrol this machine again: " + join + " --phrase-file KIT; " +
-			"if you did not revoke it, someone else has the words: holdfast release list --phrase-file KIT shows what they have requested, " +
-			"and holdfast vault move takes the data out of their reach"}
+		join := remedy.Command{"vault", "join", "--name", s.Replica.Name()}.WithIf(g.Rights == ledger.Gateway, "--rights", "gateway")
+		return &LapseError{err, remedy.Plan{
+			remedy.Stepf("the owner has revoked this device; to enrol this machine again: %v", join.With("--phrase-file", "KIT")),
+			remedy.Stepf("someone else has the words: %v shows what they have requested, and %v takes the data out of their reach",
+				remedy.Command{"release", "list", "--phrase-file", "KIT"}, remedy.Command{"vault", "move"}).When("if you did not revoke it"),
+		}}
 	case unread != nil || g.ValidAt(s.Replica.Options.Now()) == nil:
 		return nil
 	case enrolled:
-		return &LapseError{err, HintRenewDevice(s.Replica.History.DeviceRef(s.Replica.Device()))}
+		return &LapseError{err, remedy.Plan{HintRenewDevice(s.Replica.History.DeviceRef(s.Replica.Device()))}}
 	}
-	return &LapseError{err, "recover the vault again: holdfast recover --name " + s.Replica.Name() + " --phrase-file KIT"}
+	return &LapseError{err, remedy.Planf("recover the vault again: %v", remedy.Command{"recover", "--name", s.Replica.Name(), "--phrase-file", "KIT"})}
 }
 
 // HintRenewDevice is the step for a device whose grant ends.
-func HintRenewDevice(ref string) string {
-	return "the owner runs: holdfast vault device renew " + ref + " --expires 1y --phrase-file KIT"
+func HintRenewDevice(ref string) remedy.Remedy {
+	return remedy.Stepf("the owner runs: %v", remedy.Command{"vault", "device", "renew", ref, "--expires", "1y", "--phrase-file", "KIT"})
 }

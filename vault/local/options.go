@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/p2p"
 	"holdfast/p2p/network/addressbook"
 )
@@ -15,6 +16,7 @@ type Options struct {
 	Now       func() time.Time // time.Now if nil
 	Log       *slog.Logger     // silent if nil
 	Warn      func(string)     // told of what a person should know; may be nil
+	Complete  remedy.Completer // of the commands that a warning names; may be nil
 	Bootstrap []string         // more addresses than the profile has
 
 	// CurrentOperator is the name or the fingerprint of an operator that a person vouches for. If a vault that follows

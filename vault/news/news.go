@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/requests"
@@ -63,7 +64,8 @@ type News struct {
 
 	Enacted int64 // the number of the charter that the case asked for, if that has come into force; 0 otherwise
 
-	Text string // the whole message of news that a Chronicle does not list; empty otherwise
+	Text string        // the message of news that a Chronicle does not list; empty otherwise
+	Step remedy.Remedy `json:",omitzero"` // ends that message; may say nothing
 
 	namers []ident.PublicKey // the members that name a release which may be invented
 

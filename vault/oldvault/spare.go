@@ -101,13 +101,13 @@ func (m Move) Gap(writes Writes) (_ Gap, isOpen bool) {
 		return Gap{Why: "this machine has no record of what the move carried from it"}, true
 	}
 	if c == nil {
-		return Gap{Why: "an older holdfast has not noted what it carried from it", Late: "{command} checks that"}, true
+		return Gap{Why: "an older holdfast has not noted what it carried from it", Late: remedy.Here + " checks that"}, true
 	}
-	carries := "{command} carries that" + prose.Mark(c.LacksStates, ", except the held states of buckets")
+	carries := remedy.Here + " carries that" + prose.Mark(c.LacksStates, ", except the held states of buckets")
 	switch {
 	case !c.Proven:
 		why := "it may have data that the move could not see" + prose.Mark(c.Doubt != "", " ("+c.Doubt+")")
-		return Gap{Why: why, Late: "if that cause ends, {command} checks again", Unproven: true}, true
+		return Gap{Why: why, Late: "if that cause ends, " + remedy.Here + " checks again", Unproven: true}, true
 	case writes.Entries > c.Entries:
 		return Gap{Why: "it was written to after the move", Late: carries}, true
 	case writes.Undos > c.Undos:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/driver"
 	"holdfast/vault/replica/history"
@@ -120,7 +121,8 @@ func (rep *Replica) warnOfEnrolment(e ledger.Entry, body []byte) {
 		return
 	}
 	if g, err := ledger.ReadGrant(b.Grant); err == nil && g.Rights != rep.History.Grants[g.Device].Rights {
-		rep.Warn("an interrupted enrolment is now complete: device %s has %s rights. If you no longer want that: holdfast vault device revoke %s --phrase-file FILE", g.Name, g.Rights, g.Device)
+		rep.Warn("an interrupted enrolment is now complete: device %s has %s rights. If you no longer want that: %v",
+			g.Name, g.Rights, remedy.Command{"vault", "device", "revoke", g.Device.String(), "--phrase-file", "FILE"})
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -187,7 +188,8 @@ func (rep *Replica) followLongest(ctx context.Context, nodes []ident.PublicKey) 
 		rep.miss(missed)
 	}
 	if disputed {
-		rep.Warn("former members have certified two rule sets with the number %d, and this machine may show an old state. On a machine that was in use before, run holdfast vault change --renew --phrase-file KIT; then set this one up again", chain.Len())
+		rep.Warn("former members have certified two rule sets with the number %d, and this machine may show an old state. On a machine that was in use before, run %v; then set this one up again",
+			chain.Len(), remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"})
 	}
 	if stays {
 		return nil
@@ -250,7 +252,8 @@ func (rep *Replica) cutVoid(ctx context.Context, lane ident.PublicKey) error {
 	}
 	// Members vote only on top of a final entry, so at most the last one was not final.
 	if void := len(links) - keep; void > 1 {
-		rep.Warn("a change of the rules made %d entries of lane %s void, although some were final. Too many members broke the rules, and the recovery words may be stolen. Move to a new vault with holdfast vault move, and back up again", void, lane.Short())
+		rep.Warn("a change of the rules made %d entries of lane %s void, although some were final. Too many members broke the rules, and the recovery words may be stolen. Move to a new vault with %v, and back up again",
+			void, lane.Short(), remedy.Command{"vault", "move"})
 	} else {
 		rep.Warn("%d entries of lane %s were certified but never became final; a change of the rules made them void", void, lane.Short())
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"holdfast/internal/errkind"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/denial"
 	"holdfast/p2p/poll"
@@ -45,7 +46,8 @@ func (rep *Replica) takeEnrolment(ctx context.Context, st poll.Standing) error {
 		case p.Keys != (seal.Keys{}) && keys != p.Keys:
 			// The words give a vault one set of keys, for ever. What is stored with another
 			// set nobody reads who has only the words.
-			rep.Warn("the keys sent to this machine are not the vault's keys: someone else has your recovery words. The keys are not used; move to a new vault: holdfast vault move")
+			rep.Warn("the keys sent to this machine are not the vault's keys: someone else has your recovery words. The keys are not used; move to a new vault: %v",
+				remedy.Command{"vault", "move"})
 		case keys != p.Keys || !covers(p.Identities, ids, rep.History.Grants[rep.Device()].Rights):
 			p.Keys, p.Identities, changed = keys, ids, true
 		}

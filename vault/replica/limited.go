@@ -3,6 +3,7 @@ package replica
 import (
 	"strconv"
 
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault/local/statefile"
@@ -24,7 +25,7 @@ func (rep *Replica) noteLimited(e ledger.Entry, failure error) {
 		return
 	}
 	if err := rep.limitedFile().Save(strconv.AppendInt(nil, e.Height, 10)); err != nil {
-		rep.Warn("the members' refusal could not be saved for holdfast status: %v", err)
+		rep.Warn("the members' refusal could not be saved for %v: %v", remedy.Command{"status"}, err)
 	}
 }
 

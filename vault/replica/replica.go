@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -127,7 +126,7 @@ func (rep *Replica) credential() shardrpc.Credential {
 
 // Warn passes a formatted warning to Options.Warn.
 func (rep *Replica) Warn(format string, args ...any) {
-	rep.Options.Warn(fmt.Sprintf(format, args...))
+	rep.Options.Warn(rep.Options.Complete.Sprintf(format, args...))
 }
 
 // Holder returns one node's shelf as this device sees it.

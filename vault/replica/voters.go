@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/denial"
@@ -129,7 +130,9 @@ func UnlessRebuilt(names []string) string {
 }
 
 // VotesByAdmission takes the place of the advice to renew votes, in a vault that follows its operators and has a quorum.
-const VotesByAdmission = "the operators give a rebuilt server its vote again once they have admitted it, and holdfast network status says who has not"
+func VotesByAdmission() remedy.Remedy {
+	return remedy.Stepf("the operators give a rebuilt server its vote again once they have admitted it, and %v says who has not", remedy.Command{"network", "status"})
+}
 
 // WarnLost tells a writer which members have lost their votes. Where no quorum is left
 // it is an error: what would be sent could never become a snapshot.
@@ -138,16 +141,16 @@ func (rep *Replica) WarnLost(ctx context.Context) error {
 	if err := v.Check(); err != nil || len(v.Lost) == 0 {
 		return err
 	}
-	next := ": holdfast vault change --renew --phrase-file KIT gives them new keys"
+	next := remedy.Stepf(": %v gives them new keys", remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"})
 	if rep.charter.Follows() {
-		next = "; " + VotesByAdmission
+		next = remedy.Stepf("; %v", VotesByAdmission())
 	} else if outdated := rep.greetOutdated(ctx); len(outdated) > 0 {
-		next += ", " + UnlessRebuilt(outdated)
+		next = remedy.Stepf("%v, %s", next, UnlessRebuilt(outdated))
 	}
 	if v.LacksAnswers() {
-		next = "; first bring back the operators that do not answer"
+		next = remedy.Stepf("; first bring back the operators that do not answer")
 	}
-	rep.Warn("%s; no backup is possible once %d of %d operators have lost their votes%s", v.Names(), v.Members-v.Quorum+1, v.Members, next)
+	rep.Warn("%s; no backup is possible once %d of %d operators have lost their votes%v", v.Names(), v.Members-v.Quorum+1, v.Members, next)
 	return nil
 }
 

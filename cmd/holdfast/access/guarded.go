@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
@@ -51,8 +52,8 @@ func KeyFile(a *cli.App, given string) (string, error) {
 		return "", exit.Usagef("--key is needed: %w", err)
 	}
 	if err != nil {
-		return "", exit.WithHint(errors.New("--key is needed: the file that holdfast guardian init has written"), exit.Usage,
-			"add --key FILE; after holdfast guardian confirm --key FILE, this machine remembers the key")
+		return "", exit.WithRemedy(errors.New("--key is needed: the file that holdfast guardian init has written"), exit.Usage,
+			remedy.Stepf("add --key FILE; after %v, this machine remembers the key", remedy.Command{"guardian", "confirm", "--key", "FILE"}))
 	}
 	return path, nil
 }
@@ -73,7 +74,7 @@ func Vaults(a *cli.App, f PlaceFlags) (all []guardian.Guarded) {
 		return nil
 	}
 	if all, err = store.List(); err != nil {
-		a.Warn("%v; to repair it: holdfast guardian confirm --key FILE --vault ID", err)
+		a.Warn("%v; to repair it: %v", err, remedy.Command{"guardian", "confirm", "--key", "FILE", "--vault", "ID"})
 	}
 	if f.Key != "" {
 		path, _ := filepath.Abs(f.Key)
@@ -206,9 +207,10 @@ func Choose(ctx context.Context, a *cli.App, verb string, all []Choice) (string,
 	pick := 1
 	switch {
 	case len(all) == 0:
-		return "", exit.WithHint(fmt.Errorf("there is no request to %s", verb), exit.Failed, "list all requests: holdfast guardian requests --all")
+		return "", exit.WithRemedy(fmt.Errorf("there is no request to %s", verb), exit.Failed, remedy.Stepf("list all requests: %v", remedy.Command{"guardian", "requests", "--all"}))
 	case len(all) > 1 && (a.JSON || !a.CanAsk()):
-		return "", exit.WithHint(fmt.Errorf("there are %d requests to %s", len(all), verb), exit.Usage, "add the ID of one; holdfast guardian requests lists them")
+		return "", exit.WithRemedy(fmt.Errorf("there are %d requests to %s", len(all), verb), exit.Usage, remedy.Stepf("add the ID of one; %v lists them",
+			remedy.Command{"guardian", "requests"}))
 	case len(all) > 1:
 		for i, c := range all {
 			cli.Writef(a.Err, "%3d  %.8s  %s\n", i+1, c.ID, c.Text)

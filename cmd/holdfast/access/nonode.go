@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/p2p"
 	"holdfast/p2p/poll"
 )
@@ -15,6 +16,7 @@ func WithBootstrapHint(err error) error {
 	if !reachedNone || errors.As(err, new(exit.Hinted)) || exit.Explain(err).Exit != exit.Network {
 		return err
 	}
-	return exit.WithHint(err, exit.Network, "check this machine's connection; if the nodes have moved or were replaced, "+
-		"ask any operator for the line of holdfast node address, and add --bootstrap LINE")
+	return exit.WithRemedy(err, exit.Network,
+		remedy.Stepf("check this machine's connection"),
+		remedy.Stepf("ask any operator for the line of %v, and add --bootstrap LINE", remedy.Command{"node", "address"}).When("if the nodes have moved or were replaced"))
 }

@@ -13,5 +13,5 @@ var ErrAttention = errors.New("the vault needs attention")
 
 // Attention returns the error with which a concern ends a command.
 func Attention(c concern.Concern) error {
-	return exit.WithHint(fmt.Errorf("%w: %s", ErrAttention, c.Subject), exit.Attention, c.Next)
+	return exit.WithRemedy(fmt.Errorf("%w: %s", ErrAttention, c.Subject), exit.Attention, c.Plan()...)
 }

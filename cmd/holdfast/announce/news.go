@@ -10,6 +10,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/newstext"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/news"
@@ -50,7 +51,7 @@ func TellNews(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 func TellUnread(a *cli.App, s *vault.Session, unread []news.News) {
 	showNews(a, s, unread)
 	if len(unread) > 0 {
-		a.Say("next: holdfast news --seen, after you have read the news")
+		a.Say("next: %v, after you have read the news", remedy.Command{"news", "--seen"})
 	}
 }
 
@@ -75,7 +76,7 @@ func showNews(a *cli.App, s *vault.Session, list []news.News) {
 			cli.Writef(a.Err, "news: and %d more\n", len(lines)-mostNews)
 			break
 		}
-		a.Tell("news: " + a.Hints.Complete(ForErr(a, line.Text)))
+		a.Tell("news: " + ForErr(a, a.Sprintf("%v", line.Text)))
 	}
 }
 

@@ -133,7 +133,7 @@ func (v *adviser) lackOfRoom(send int64) string {
 
 // SayHowToDelete names the ways to more space when Advise has found none, and all of it is in use.
 func SayHowToDelete(a *cli.App, kitFile string) {
-	a.Say("nothing to free: the backups use all the space, as holdfast stats shows")
+	a.Say("nothing to free: the backups use all the space, as %v shows", remedy.Command{"stats"})
 	a.Say("to delete a backup today: %v", withKit(kitFile, "forget", "SNAP", "--now"))
 	sayHowToRewrite(a, kitFile)
 }

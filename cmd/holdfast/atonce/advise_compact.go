@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/vault/carry"
 	"holdfast/vault/carry/compact"
@@ -45,8 +46,8 @@ func (v *adviser) repackable(ctx context.Context) (bool, error) {
 			return true, nil
 		}
 	}
-	v.obstacles = append(v.obstacles, fmt.Sprintf("%s; separating them first needs %s; delete other files there, or a whole backup; next: holdfast store free",
-		mixedText(widest.Gain), v.lackOfRoom(widest.Send)))
+	v.obstacles = append(v.obstacles, v.app.Sprintf("%s; separating them first needs %s; delete other files there, or a whole backup; next: %v",
+		mixedText(widest.Gain), v.lackOfRoom(widest.Send), remedy.Command{"store", "free"}))
 	return false, nil
 }
 
@@ -72,8 +73,8 @@ func (v *adviser) unreleased(ctx context.Context, p *compact.Plan) (bool, error)
 		v.obstacles = append(v.obstacles, prose.FormatSize(pending.Bytes)+" of deleted backups goes with the next deletion")
 		return false, err
 	}
-	v.app.Say("deleted backups still take %s; to move that to the trash: holdfast release run; then %v",
-		prose.FormatSize(pending.Bytes), withKit(v.kitFile, "store", "free"))
+	v.app.Say("deleted backups still take %s; to move that to the trash: %v; then %v",
+		prose.FormatSize(pending.Bytes), remedy.Command{"release", "run"}, withKit(v.kitFile, "store", "free"))
 	return true, nil
 }
 
@@ -87,11 +88,11 @@ func (v *adviser) noteBlocked(p *compact.Plan) {
 		if other.Freed() < worthFreeing {
 			continue
 		}
-		next := "on that machine, run holdfast compact"
+		next := remedy.Stepf("on that machine, run %v", remedy.Command{"compact"})
 		if other.Revoked {
-			next = "it is revoked, so only deleting its backups frees that"
+			next = remedy.Stepf("it is revoked, so only deleting its backups frees that")
 		}
-		v.obstacles = append(v.obstacles, fmt.Sprintf("the backups of %s keep about %s of deleted data; %s", visible.Text(other.Device), prose.FormatSize(other.Freed()), next))
+		v.obstacles = append(v.obstacles, v.app.Sprintf("the backups of %s keep about %s of deleted data; %v", visible.Text(other.Device), prose.FormatSize(other.Freed()), next))
 	}
 }
 
@@ -103,7 +104,7 @@ func (v *adviser) noteRetention(ctx context.Context, p *compact.Plan) (bool, err
 	}
 	d, err := sortByWaits(ctx, v.session, "snapshot", old)
 	if d.Staying > 0 {
-		v.obstacles = append(v.obstacles, fmt.Sprintf("%s, but %s; after that, run: holdfast store free", mixedText(p.Gain), d.stayingText()))
+		v.obstacles = append(v.obstacles, v.app.Sprintf("%s, but %s; after that, run: %v", mixedText(p.Gain), d.stayingText(), remedy.Command{"store", "free"}))
 	}
 	return d.Staying > 0, err
 }

@@ -2,7 +2,9 @@ package atonce
 
 import (
 	"context"
+	"fmt"
 
+	"holdfast/internal/remedy"
 	"holdfast/vault/catalog"
 )
 
@@ -30,8 +32,8 @@ func (v *adviser) tooLargeToSearch(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	if !v.isMeasured {
-		v.app.Say("deleted data may be stored together with data that stays; to measure it, which can take a while: holdfast compact --max-unused %d%%",
-			int(leastMaxUnused))
+		v.app.Say("deleted data may be stored together with data that stays; to measure it, which can take a while: %v",
+			remedy.Command{"compact", "--max-unused", fmt.Sprintf("%d%%", int(leastMaxUnused))})
 	}
 	sayHowToRewrite(v.app, v.kitFile)
 	return true, nil

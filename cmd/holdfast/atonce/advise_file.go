@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/visible"
 	"holdfast/seal"
@@ -58,7 +59,7 @@ func (v *adviser) warnOfLosses(ctx context.Context) {
 	if err != nil {
 		v.app.Warn("it is not known whether this concerns a sudden loss: %v", err)
 	} else if len(losses) > 0 {
-		v.app.Warn("an alarm about a sudden loss is open; restore what you did not mean to delete before you erase anything; see holdfast loss list")
+		v.app.Warn("an alarm about a sudden loss is open; restore what you did not mean to delete before you erase anything; see %v", remedy.Command{"loss", "list"})
 	}
 }
 

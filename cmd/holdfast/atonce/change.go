@@ -3,8 +3,10 @@ package atonce
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -52,7 +54,7 @@ func (o *Owner) ReviewChange(ctx context.Context, s *vault.Session, waiting char
 	}
 	err = o.Confirm(ctx, "Change the vault's rules now?")
 	if err != nil && ctx.Err() == nil {
-		a.Say("request %.8s stays open; holdfast release veto %.8s withdraws it", k.ID(), k.ID())
+		a.Say("request %.8s stays open; %v withdraws it", k.ID(), remedy.Command{"release", "veto", fmt.Sprintf("%.8s", k.ID())})
 	}
 	return err
 }

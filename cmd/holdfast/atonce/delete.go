@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/order"
@@ -201,8 +202,8 @@ func carryOut(ctx context.Context, s *vault.Session, request ident.CID) error {
 		return err
 	}
 	if !k.Due() {
-		return exit.WithHint(fmt.Errorf("not deleted: request %.8s is %s: %s", k.ID(), k.State, k.Why), exit.Forbidden,
-			fmt.Sprintf("an order does not end that; see holdfast release show %.8s", k.ID()))
+		return exit.WithRemedy(fmt.Errorf("not deleted: request %.8s is %s: %s", k.ID(), k.State, k.Why), exit.Forbidden,
+			remedy.Stepf("an order does not end that; see %v", remedy.Command{"release", "show", fmt.Sprintf("%.8s", k.ID())}))
 	}
 	if err := carry.PassHoldsBefore(ctx, s, k); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/node/order"
 	"holdfast/vault"
@@ -113,7 +114,7 @@ func (w Waste) Print(a *cli.App) {
 		a.Printf("  %.8s  deleted %s%s\n", t.Entry.Hex(), typed.FormatTime(t.At), prose.Mark(source != "", "  "+prose.Cut(source, 38)))
 	}
 	if more := len(w.Trashed) - mostListed; more > 0 {
-		a.Printf("  and %d more, which holdfast trash list shows\n", more)
+		a.Printf("  and %d more, which %v shows\n", more, remedy.Command{"trash", "list"})
 	}
 	if len(w.running) == 0 {
 		a.Printf("leftovers of failed backups: %s\n", prose.FormatSize(w.Leftovers))

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/node/order"
 	"holdfast/node/ownstore"
 	"holdfast/seal"
@@ -121,10 +122,12 @@ func (o *Owner) MeasureFirst(ctx context.Context, s *vault.Session) error {
 func Explain(err error) error {
 	switch {
 	case errors.Is(err, order.ErrShared):
-		return exit.WithHint(err, exit.Forbidden, "nothing was changed; without --now, holdfast forget and holdfast vault change make a request that waits")
+		return exit.WithRemedy(err, exit.Forbidden,
+			remedy.Stepf("nothing was changed; without --now, %v and %v make a request that waits", remedy.Command{"forget"}, remedy.Command{"vault", "change"}))
 	case errors.Is(err, ownstore.ErrOldProgram):
-		return exit.WithHint(err, exit.Busy, "nothing was changed; end its gateway or backup, if one runs; if it is a service, "+
-			"renew that with holdfast setup; then run the same command again")
+		return exit.WithRemedy(err, exit.Busy,
+			remedy.Stepf("nothing was changed; end its gateway or backup, if one runs"),
+			remedy.Stepf("renew that with %v; then run the same command again", remedy.Command{"setup"}).When("if it is a service"))
 	}
 	return thisstore.Explain(err)
 }
@@ -158,7 +161,8 @@ func (o *Owner) order(ctx context.Context, s *vault.Session, requests ...ident.C
 func (o *Owner) erase(ctx context.Context, s *vault.Session) (order.Report, error) {
 	r, err := o.store.Obey(ctx, s.Replica.Vault())
 	if err != nil && ctx.Err() == nil {
-		return r, exit.WithHint(fmt.Errorf("free the space: %w", err), exit.Failed, "holdfast status shows what is wrong; then run "+withKit(o.kitFile, "store", "free").String())
+		return r, exit.WithRemedy(fmt.Errorf("free the space: %w", err), exit.Failed, remedy.Stepf("%v shows what is wrong; then run %v",
+			remedy.Command{"status"}, withKit(o.kitFile, "store", "free")))
 	}
 	return r, err
 }

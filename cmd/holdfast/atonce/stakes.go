@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -145,8 +146,8 @@ func (k *stakes) addLosses(ctx context.Context, s *vault.Session, ends func(cata
 	}
 	for _, l := range losses {
 		if id, goes := ends(l); goes {
-			k.warn("snapshot %.8s is the last from before a sudden loss in %s, and may have the only copy of the lost files; see holdfast loss list",
-				id, sourceOf(l.Newest))
+			k.warn("snapshot %.8s is the last from before a sudden loss in %s, and may have the only copy of the lost files; see %v",
+				id, sourceOf(l.Newest), remedy.Command{"loss", "list"})
 		}
 	}
 }

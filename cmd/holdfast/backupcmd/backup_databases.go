@@ -3,7 +3,6 @@ package backupcmd
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"holdfast/app/backup"
 	"holdfast/app/messages"
@@ -11,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/inuse"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/visible"
@@ -27,28 +27,27 @@ func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	var paths, quoted []string
+	var paths, flags []string
 	for _, db := range failed {
 		a.WarnAs(messages.WarnInconsistent, "%s: this %s database was written during the backup, and may be torn", cli.FileName(db.Path), db.Product)
 		paths = append(paths, visible.Name(db.Path))
-		quoted = append(quoted, shell.Quote(db.OnDisk))
+		flags = append(flags, "--without-dump", db.OnDisk)
 	}
-	values := strings.Join(quoted, " --without-dump ")
-	decline := "add --without-dump " + values + " to this command"
+	decline := remedy.Stepf("add %s to this command", shell.Words(flags...))
 	if req.Job != nil {
-		decline = "holdfast config change " + req.Job.Name + " --without-dump " + values
+		decline = remedy.Command{"config", "change", req.Job.Name}.With(flags...).Step()
 	}
-	hint := cureOf(failed[0], req, r.Undumped) + "; if you need no sound copy: " + decline
-	return exit.WithHint(notify.WithCause(errTorn, first(paths, len(paths))), exit.Unread, hint)
+	hint := remedy.Stepf("%v; if you need no sound copy: %v", cureOf(failed[0], req, r.Undumped), decline)
+	return exit.WithRemedy(notify.WithCause(errTorn, first(paths, len(paths))), exit.Unread, hint)
 }
 
 // cureOf says how the next backup gets a sound copy of a database.
-func cureOf(db archiver.TornDatabase, req backup.Request, undumped []jobs.Server) string {
+func cureOf(db archiver.TornDatabase, req backup.Request, undumped []jobs.Server) remedy.Remedy {
 	switch {
 	case db.Product == inuse.SQLite && req.PlainSQLite:
-		return "turn the setting sqlite on"
+		return remedy.Stepf("turn the setting sqlite on")
 	case db.Product == inuse.SQLite:
-		return "remove the cause that is named above, or stop its program during the backup"
+		return remedy.Stepf("remove the cause that is named above, or stop its program during the backup")
 	}
 	if i := slices.IndexFunc(undumped, func(s jobs.Server) bool { return s.Dir == db.OnDisk }); i >= 0 {
 		return health.HowToDump(undumped[i])

@@ -2,7 +2,6 @@ package backupcmd
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"holdfast/app/backup"
@@ -11,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
 )
@@ -49,17 +49,17 @@ func backupEnd(a *cli.App, req backup.Request, r backup.Result) error {
 	case backuprun.OutcomeEmptied:
 		return exit.WithHint(snaps.ErrEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
 	case backuprun.OutcomeThin:
-		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
+		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, remedy.Stepf("run the same command again when more operators are up; %v shows the current margin", remedy.Command{"status"}))
 	case backuprun.OutcomeAway:
-		a.WarnAs(messages.WarnSpareMissing, "%s", awayText(a, r.Result))
+		a.WarnAs(messages.WarnSpareMissing, "%v", awayText(a, r.Result))
 	}
 	return nil
 }
 
 // awayText says what is still to be placed, and whether that happens by itself.
-func awayText(a *cli.App, r backuprun.Result) string {
+func awayText(a *cli.App, r backuprun.Result) remedy.Remedy {
 	if a.ErrHidesNetwork() {
-		return "some spare data is still to be written, and the snapshot is safe until then; holdfast status says what the disks need"
+		return remedy.Stepf("some spare data is still to be written, and the snapshot is safe until then; %v says what the disks need", remedy.Command{"status"})
 	}
 	d, why := r.Durability, ""
 	switch down := r.Refused.Others(r.Silent); len(down) {
@@ -70,11 +70,11 @@ func awayText(a *cli.App, r backuprun.Result) string {
 		why = " (" + prose.Some(down) + " do not answer)"
 	}
 	why += prose.Mark(len(r.Refused) > 0, " ("+r.Refused.String()+")")
-	by := "the network does it by itself"
+	by := remedy.Stepf("the network does it by itself")
 	if len(r.Full) > 0 {
-		why, by = why+" (no room at "+prose.Some(r.Full)+")", "holdfast status says what that takes"
+		why, by = why+" (no room at "+prose.Some(r.Full)+")", remedy.Stepf("%v says what that takes", remedy.Command{"status"})
 	}
-	piped := fmt.Sprintf("%s still to be placed%s; %s, and the margin is safe until then: at least %d of %d shards of each segment, of which any %d rebuild it",
+	piped := remedy.Stepf("%s still to be placed%s; %v, and the margin is safe until then: at least %d of %d shards of each segment, of which any %d rebuild it",
 		prose.Plural(d.Missing, "shard"), why, by, d.MinShards, d.N, d.K)
-	return a.ErrWords(piped, "some spare data is still to be placed"+why+"; "+by+", and the snapshot is safe until then")
+	return remedy.Remedy{Text: a.ErrWords(a.Sprintf("%v", piped), a.Sprintf("some spare data is still to be placed%s; %v, and the snapshot is safe until then", why, by))}
 }

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/snapshot"
 	"holdfast/vault/backuprun"
 )
@@ -23,7 +24,7 @@ func printBackup(a *cli.App, b backuprun.Backup, r backuprun.Result, took time.D
 		if m.BytesBuilt > 0 {
 			a.Printf("the %s built another %s of redundancy\n", a.OutTerms("nodes", "store"), prose.FormatSize(m.BytesBuilt))
 		}
-		a.Printf("%s\n", plainlyDurable(d, a.UsesStore()))
+		a.Printf("%v\n", plainlyDurable(d, a.UsesStore()))
 	} else { // scripts read these lines
 		a.Printf("snapshot %s  %s  %s  new %s  stored %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSize(s.Added), prose.FormatSize(s.Stored), prose.FormatSpan(took))
 		a.Printf("%s; %d of %d members have the certificate\n", durableText(d), r.Final.Acks, r.Final.Members)
@@ -55,14 +56,14 @@ func summaryOf(b backuprun.Backup, r backuprun.Result, took time.Duration, chang
 }
 
 // plainlyDurable is durableText for a terminal.
-func plainlyDurable(d backuprun.Durability, onStore bool) string {
+func plainlyDurable(d backuprun.Durability, onStore bool) remedy.Remedy {
 	if d.MinShards < d.K {
-		return "not durable: some of its data is out of reach, and cannot be restored now"
+		return remedy.Stepf("not durable: some of its data is out of reach, and cannot be restored now")
 	}
 	if onStore { // its seats are not independent operators
-		return "durable: it is stored; to see what it survives: holdfast status"
+		return remedy.Stepf("durable: it is stored; to see what it survives: %v", remedy.Command{"status"})
 	}
-	return "durable: it is stored with " + prose.Plural(d.Operators, "operator")
+	return remedy.Stepf("durable: it is stored with %s", prose.Plural(d.Operators, "operator"))
 }
 
 // durableText says "durable" only if every segment of the snapshot can be rebuilt now.

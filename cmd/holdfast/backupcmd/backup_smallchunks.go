@@ -3,6 +3,7 @@ package backupcmd
 import (
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/remedy"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
@@ -13,13 +14,13 @@ func nameSmallChunks(a *cli.App, h local.Home, r backuprun.Result) {
 	if !r.SmallChunksUnused || a.Quiet || a.JSON {
 		return
 	}
-	job, step := "", "add --small-chunks to this command"
+	job, step := "", remedy.Stepf("add --small-chunks to this command")
 	for _, tag := range r.Snapshot.Tags {
 		if name, ok := jobs.NameInTag(tag); ok {
-			job, step = name, "run: holdfast config change "+name+" --small-chunks"
+			job, step = name, remedy.Stepf("run: %v", remedy.Command{"config", "change", name, "--small-chunks"})
 		}
 	}
 	if setup.NoteSmallChunksNamed(h, job) {
-		a.Say("this backup has a database. %s To turn them on, %s", setup.SmallChunksOffer, step)
+		a.Say("this backup has a database. %s To turn them on, %v", setup.SmallChunksOffer, step)
 	}
 }

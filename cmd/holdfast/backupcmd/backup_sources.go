@@ -4,13 +4,17 @@ import (
 	"holdfast/app/backup"
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/snapshot"
 	"holdfast/vault/backuprun"
 )
 
 // events keeps what a backup emits until its progress bars have gone.
-type events struct{ warnings, stalled []string }
+type events struct {
+	warnings []remedy.Remedy
+	stalled  []string
+}
 
 func (e *events) add(event backup.Event) {
 	switch event := event.(type) {
@@ -23,7 +27,7 @@ func (e *events) add(event backup.Event) {
 
 func (e *events) tellWarnings(a *cli.App) {
 	for _, text := range e.warnings {
-		a.Warn("%s", text)
+		a.Warn("%v", text)
 	}
 }
 
@@ -45,16 +49,16 @@ func tellNewKeys(a *cli.App, paths []string) {
 	for _, path := range paths {
 		names = append(names, visible.Name(path))
 	}
-	a.WarnAs(messages.WarnLeftOut, "secret keys and the recovery kit are left out of this and later backups: %s; holdfast doctor says whether an earlier snapshot has the kit",
-		first(names, len(names)))
+	a.WarnAs(messages.WarnLeftOut, "secret keys and the recovery kit are left out of this and later backups: %s; %v says whether an earlier snapshot has the kit",
+		first(names, len(names)), remedy.Command{"doctor"})
 }
 
 func tellFindings(a *cli.App, all []backup.Finding) {
 	for _, f := range all {
 		if f.LeftOut {
-			a.WarnAs(messages.WarnLeftOut, "%s", f.Text)
+			a.WarnAs(messages.WarnLeftOut, "%v", f.Text)
 		} else {
-			a.Warn("%s", f.Text)
+			a.Warn("%v", f.Text)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/recovery/resume"
 	"holdfast/snapshot"
 	"holdfast/vault"
@@ -89,8 +89,9 @@ func runWithBars(ctx context.Context, a *cli.App, s *vault.Session, req backup.R
 	bars.Close()
 	var small resume.SmallDumpError
 	if errors.As(err, &small) {
-		err = exit.WithHint(small, exit.Failed, "load the recovered dump into the database, and run this again; "+
-			"if the smaller dump is right: holdfast setup --accept-smaller "+shell.Quote(req.Name))
+		err = exit.WithRemedy(small, exit.Failed,
+			remedy.Stepf("load the recovered dump into the database, and run this again"),
+			remedy.Command{"setup", "--accept-smaller", req.Name}.Step().When("if the smaller dump is right"))
 	}
 	return r, kept.Explain(err)
 }

@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
@@ -140,7 +141,8 @@ func put(ctx context.Context, a *cli.App, b backuprun.Backup, args []string) err
 	}
 	announce.TellNews(ctx, a, s)
 	a.SayLaw(result.Law)
-	return a.Written(backupEnd(a, backup.Request{Backup: b}, backup.Result{Result: result}), "everything is stored; holdfast snapshots --objects --json has the CIDs")
+	return a.Written(backupEnd(a, backup.Request{Backup: b}, backup.Result{Result: result}), remedy.Stepf("everything is stored; %v has the CIDs",
+		remedy.Command{"snapshots", "--objects", "--json"}))
 }
 
 func GetCommand(a *cli.App) *cobra.Command {

@@ -10,6 +10,7 @@ import (
 	"holdfast/bucket"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 )
 
@@ -41,7 +42,7 @@ func bucketAndPrefix(arg string) (name, prefix string, err error) {
 func bucketName(arg string) (string, error) {
 	name := strings.TrimSuffix(strings.TrimPrefix(arg, "s3://"), "/")
 	if !bucket.ValidName(name) && !bucket.Internal(name) {
-		return "", exit.WithHint(fmt.Errorf("%q is not the name of a bucket", arg), exit.Usage, "holdfast bucket list shows the buckets")
+		return "", exit.WithRemedy(fmt.Errorf("%q is not the name of a bucket", arg), exit.Usage, remedy.Stepf("%v shows the buckets", remedy.Command{"bucket", "list"}))
 	}
 	return name, nil
 }

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 )
 
 // createdMessage is printed by bucket create.
@@ -65,10 +66,10 @@ func printCreated(a *cli.App, m createdMessage) {
 	case m.IgnorePublicACLs:
 		a.Printf("bucket %s ignores public ACLs now\n", m.Bucket)
 		a.Say("links and keys that relied on such an ACL get AccessDenied; uploads, signed links and the bucket's policy still work")
-		a.PrintHint("to undo this: holdfast bucket create %s --allow-public-acls", m.Bucket)
+		a.Printf("to undo this: %v\n", remedy.Command{"bucket", "create", m.Bucket, "--allow-public-acls"})
 	case m.AllowPublicACLs:
 		a.Printf("bucket %s allows public ACLs now, also those that its objects already have\n", m.Bucket)
-		a.PrintHint("to undo this: holdfast bucket create %s --ignore-public-acls", m.Bucket)
+		a.Printf("to undo this: %v\n", remedy.Command{"bucket", "create", m.Bucket, "--ignore-public-acls"})
 	default:
 		a.Printf("bucket %s exists already\n", m.Bucket)
 	}

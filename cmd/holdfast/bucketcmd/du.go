@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 )
 
 // prefixUsageMessage is printed by bucket du for each prefix. It includes the longer prefixes, and the total comes last.
@@ -55,7 +56,7 @@ func duCommand(a *cli.App) *cobra.Command {
 			}
 			place := changes.Below(d.Bucket, d.Prefix)
 			err = gateways.WithBelow(c.Context(), a, false, place, func(client *gateway.Client) error { return d.run(c.Context(), a, client) })
-			return a.Written(err, "free some space, then run holdfast bucket du again")
+			return a.Written(err, remedy.Stepf("free some space, then run %v again", remedy.Command{"bucket", "du"}))
 		},
 	}
 	c.Flags().IntVar(&d.Depth, "depth", 1, "how many `levels` of prefixes get their own lines; 0 prints only the total")

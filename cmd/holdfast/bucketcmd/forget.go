@@ -20,6 +20,7 @@ import (
 	"holdfast/gateway/bucketvault"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/snapshot/loss"
@@ -156,11 +157,11 @@ func warnOfLosses(ctx context.Context, a *cli.App, v *bucketvault.Vault, before 
 	book, _ := loss.ParseBook(newest.Notice)
 	for _, l := range book.Losses {
 		if since := time.UnixMilli(l.Since); l.Kept && since.Before(before) {
-			a.Warn("this gives up the state of %s, from before the sudden loss in bucket %s; see holdfast loss list", typed.FormatTime(since), l.Bucket)
+			a.Warn("this gives up the state of %s, from before the sudden loss in bucket %s; see %v", typed.FormatTime(since), l.Bucket, remedy.Command{"loss", "list"})
 		}
 		for _, state := range named {
 			if state.At.UnixMilli() <= l.Since {
-				a.Warn("state %.8s is from before the sudden loss in bucket %s; see holdfast loss list", state.Entry.Hex(), l.Bucket)
+				a.Warn("state %.8s is from before the sudden loss in bucket %s; see %v", state.Entry.Hex(), l.Bucket, remedy.Command{"loss", "list"})
 			}
 		}
 	}
@@ -206,5 +207,6 @@ func waiting(a *cli.App, d bucketvault.Deleted, ch ledger.Charter) error {
 	}
 	k := d.Waiting[0]
 	state := cli.Waiting{Err: fmt.Errorf("deletion requested (%.8s); %s", k.ID(), announce.ForErr(a, newstext.WaitsFor(k, ch)))}
-	return exit.WithHint(state, exit.Forbidden, fmt.Sprintf("the gateway that writes carries it out within a day after it has passed; or then run holdfast release run %.8s", k.ID()))
+	return exit.WithRemedy(state, exit.Forbidden,
+		remedy.Stepf("the gateway that writes carries it out within a day after it has passed; or then run %v", remedy.Command{"release", "run", fmt.Sprintf("%.8s", k.ID())}))
 }

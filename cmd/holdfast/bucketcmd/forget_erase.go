@@ -13,6 +13,7 @@ import (
 	"holdfast/gateway"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 )
 
@@ -55,7 +56,7 @@ func erase(ctx context.Context, a *cli.App, dryRun, requests bool) error {
 	}
 	a.Say("done: only states from before now still have the deleted data")
 	if p.plan.ByRequest && !requests {
-		a.Say("next: holdfast bucket forget --older-than %s --apply", a.Clock().Add(time.Second).UTC().Format(time.RFC3339))
+		a.Say("next: %v", remedy.Command{"bucket", "forget", "--older-than", a.Clock().Add(time.Second).UTC().Format(time.RFC3339), "--apply"})
 	}
 	return nil
 }
@@ -122,7 +123,7 @@ func printErasure(a *cli.App, e bucketpast.Erasure) {
 		a.Printf("that needs a request with --older-than, since not all states expire by routine\n")
 	}
 	if e.OpenLoss {
-		a.Printf("a sudden loss keeps its data until you accept it; see holdfast loss list\n")
+		a.Printf("a sudden loss keeps its data until you accept it; see %v\n", remedy.Command{"loss", "list"})
 	}
 }
 

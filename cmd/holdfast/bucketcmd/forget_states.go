@@ -9,6 +9,7 @@ import (
 	"holdfast/gateway"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 )
 
@@ -29,7 +30,7 @@ func printNamed(a *cli.App, states []tablestore.State) {
 func printStaying(a *cli.App, done bucketpast.Forgotten) {
 	a.Printf("a rewind can then reach any time from %s on,\n", typed.FormatTime(done.Earliest))
 	a.Printf("and %s before that, from %s on\n", prose.Plural(len(done.Staying), "held state"), typed.FormatTime(done.Staying[0].At))
-	a.Say("holdfast hold list shows the held states, and --state ID gives one up")
+	a.Say("%v shows the held states, and --state ID gives one up", remedy.Command{"hold", "list"})
 }
 
 func compactLogs(ctx context.Context, a *cli.App, say func(format string, args ...any)) error {

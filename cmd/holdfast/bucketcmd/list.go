@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 )
 
 // bucketMessage is printed by bucket list for each bucket.
@@ -63,7 +64,7 @@ func printList(a *cli.App, l gateway.Listing) {
 		return
 	case len(l.Buckets) == 0:
 		a.Printf("the vault has no buckets\n")
-		a.Say("next: holdfast serve s3, and make a bucket with any S3 client")
+		a.Say("next: %v, and make a bucket with any S3 client", remedy.Command{"serve", "s3"})
 	default:
 		a.Printf("%-*s  %9s  %9s\n", width, "BUCKET", "OBJECTS", "SIZE")
 	}

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/remedy"
 	"holdfast/vault/datakind"
 )
 
@@ -53,15 +54,15 @@ func listLocked(ctx context.Context, a *cli.App, name string) error {
 	away := n[locked.Hidden] + n[locked.Unlocked] + n[locked.Dropped]
 	a.Say("%s", datakind.LockedVersions.Count(away+n[locked.Current]))
 	if away > 0 {
-		a.Say("to put them back: holdfast bucket put-back %s", cmp.Or(name, "NAME"))
-		a.Say("to get them as files: holdfast restore --bucket %s --versions locked --target DIR", cmp.Or(name, "NAME"))
+		a.Say("to put them back: %v", remedy.Command{"bucket", "put-back", cmp.Or(name, "NAME")})
+		a.Say("to get them as files: %v", remedy.Command{"restore", "--bucket", cmp.Or(name, "NAME"), "--versions", "locked", "--target", "DIR"})
 	}
 	if doubt := cmp.Or(t.Doubt, set.Doubt); doubt != nil {
 		return snaps.StaleBucket(doubt)
 	}
 	if names, err := set.Names(ctx); err == nil && name != "" && !slices.Contains(names, name) {
-		return exit.WithHint(fmt.Errorf("the vault has no bucket %s, and no hold of one", name), exit.Failed,
-			"holdfast bucket list shows the buckets")
+		return exit.WithRemedy(fmt.Errorf("the vault has no bucket %s, and no hold of one", name), exit.Failed,
+			remedy.Stepf("%v shows the buckets", remedy.Command{"bucket", "list"}))
 	}
-	return a.Written(nil, "free disk space and run the same command again")
+	return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 }

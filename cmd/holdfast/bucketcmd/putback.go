@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/gateway"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/datakind"
 )
 
@@ -98,12 +99,12 @@ func (p putBack) end(r gateway.PutBackResult) error {
 	switch {
 	case r.Failed > 0:
 		err := fmt.Errorf("%s could not be put back, such as %s", datakind.LockedVersions.Count(r.Failed), r.Failure)
-		return exit.WithHint(err, exit.Unread,
-			"to get what can be read as files: holdfast restore --bucket "+p.Bucket+" --versions locked --target DIR")
+		return exit.WithRemedy(err, exit.Unread,
+			remedy.Stepf("to get what can be read as files: %v", remedy.Command{"restore", "--bucket", p.Bucket, "--versions", "locked", "--target", "DIR"}))
 	case !r.Complete:
 		return snaps.StaleBucket(locked.ErrHolds)
 	case r.Chosen == 0:
-		return exit.WithHint(fmt.Errorf("no locked version of bucket %s matches", p.Bucket), exit.Failed, "holdfast bucket locked lists them")
+		return exit.WithRemedy(fmt.Errorf("no locked version of bucket %s matches", p.Bucket), exit.Failed, remedy.Stepf("%v lists them", remedy.Command{"bucket", "locked"}))
 	}
 	return nil
 }

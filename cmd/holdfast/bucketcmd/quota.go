@@ -1,6 +1,7 @@
 package bucketcmd
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 )
 
@@ -99,6 +101,6 @@ func printQuota(a *cli.App, name string, q *table.Quota) {
 			prose.Mark(q.Room() == 0, ", so uploads are refused"))
 	}
 	if m.Counting {
-		a.Warn("the bucket is only partly counted, and may exceed its quota; to finish: holdfast bucket quota %s %d", name, q.Limit)
+		a.Warn("the bucket is only partly counted, and may exceed its quota; to finish: %v", remedy.Command{"bucket", "quota", name, fmt.Sprintf("%d", q.Limit)})
 	}
 }

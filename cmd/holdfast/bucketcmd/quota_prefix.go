@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 )
@@ -102,6 +103,6 @@ func (m prefixQuotaMessage) show(a *cli.App) {
 func mentionPrefixQuotas(ctx context.Context, a *cli.App, client *gateway.Client, name string) {
 	q, err := gateway.ShowPrefixQuota().Do(ctx, client, prefixquota.Limit{Place: prefixquota.Place{Bucket: name}}, gateway.Streams{})
 	if err == nil && (q.Limit != prefixquota.Unlimited || len(q.Exceptions) > 0) {
-		a.Say("its prefixes have quotas: holdfast bucket quota %s --each-prefix", name)
+		a.Say("its prefixes have quotas: %v", remedy.Command{"bucket", "quota", name, "--each-prefix"})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
 	"holdfast/gateway/bucketpast"
+	"holdfast/internal/remedy"
 )
 
 // rewind is one run of the command.
@@ -45,7 +46,7 @@ func rewindCommand(a *cli.App) *cobra.Command {
 			if err := r.read(a, args[0]); err != nil {
 				return err
 			}
-			return a.Written(r.run(c.Context(), a), "free some space; to list the conflicts again: "+r.again()+" --dry-run")
+			return a.Written(r.run(c.Context(), a), remedy.Stepf("free some space; to list the conflicts again: %v", r.again().With("--dry-run")))
 		},
 	}
 	r.addFlags(c)
@@ -74,7 +75,7 @@ func (r rewind) run(ctx context.Context, a *cli.App) error {
 	isRefusal := errors.Is(err, bucketpast.ErrLocked) || errors.Is(err, bucketpast.ErrIncomplete) || errors.Is(err, bucketpast.ErrExposes)
 	refused := p.Began.IsZero() || isRefusal
 	if err != nil && (!refused || ctx.Err() != nil || errors.Is(err, gateway.ErrBrokenOff)) {
-		return exit.WithHint(err, exit.Explain(err).Exit, "the "+r.noun()+" may be partly rewound; to finish: "+r.again())
+		return exit.WithRemedy(err, exit.Explain(err).Exit, remedy.Stepf("the %s may be partly rewound; to finish: %v", r.noun(), r.again()))
 	}
 	if err == nil {
 		r.print(a, p, false)
@@ -94,7 +95,7 @@ func (r rewind) do(ctx context.Context, a *cli.App, t gateway.Task[gateway.Rewin
 
 func (r rewind) confirm(ctx context.Context, a *cli.App) error {
 	if !a.CanAsk() || a.JSON {
-		return exit.WithHint(errors.New("nothing was changed, since the rewind was not confirmed"), exit.Usage, "run "+r.again()+" --yes")
+		return exit.WithRemedy(errors.New("nothing was changed, since the rewind was not confirmed"), exit.Usage, remedy.Stepf("run %v", r.again().With("--yes")))
 	}
 	if r.keepsLaterWork() || len(r.Prefixes) > 0 {
 		return ask(ctx, a, "make these changes? [y/N]", "to see each object, add --list")

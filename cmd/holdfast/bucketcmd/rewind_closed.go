@@ -7,6 +7,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 )
 
 // closedAccess returns nil if nothing stays closed.
@@ -17,17 +18,17 @@ func (r rewind) closedAccess(p bucketpast.Plan, dry bool) *messages.ClosedAccess
 	c := &messages.ClosedAccess{Policy: p.Closed.Policy, Block: p.Closed.Block, ACL: p.Closed.ACL, Objects: p.Closed.Objects}
 	c.Opens = p.Closed.Openings()
 	if !dry || p.Empty() { // after an empty plan, no rewind follows that could print it
-		c.Reopen = r.reopenCommand(p)
+		c.Reopen = r.reopenCommand(p).String()
 	}
 	return c
 }
 
-func (r rewind) reopenCommand(p bucketpast.Plan) string {
+func (r rewind) reopenCommand(p bucketpast.Plan) remedy.Remedy {
 	r.Reopen = true
 	r.MissingAt = undoTo(p)
 	r.DropLocked = false
 	r.Expose = false
-	return r.again() + prose.Mark(r.yes, " --yes")
+	return r.again().WithIf(r.yes, "--yes").Step()
 }
 
 func (r rewind) printClosed(a *cli.App, p bucketpast.Plan, dry bool) {
@@ -42,6 +43,6 @@ func (r rewind) printClosed(a *cli.App, p bucketpast.Plan, dry bool) {
 	a.Printf("left closed, since a rewind opens nothing: %s\n", p.Closed.Parts())
 	if c.Reopen != "" {
 		a.Printf("--reopen opens all of that, also what you have closed on purpose:\n  %s\n", strings.Join(c.Opens, "\n  "))
-		a.PrintHint("only if you want all of that%s: %s", prose.Mark(c.Objects > 0, " (add --dry-run --list to see the objects first)"), c.Reopen)
+		a.Printf("only if you want all of that%s: %s\n", prose.Mark(c.Objects > 0, " (add --dry-run --list to see the objects first)"), c.Reopen)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 )
 
@@ -129,27 +129,28 @@ func (r rewind) reopensMissing() bool { return r.Reopen && r.Missing && r.to != 
 func flagTime(t time.Time) string { return t.Local().Format(time.RFC3339) }
 
 // command returns a command for the same objects.
-func (r rewind) command(flags string) string {
-	return "holdfast bucket rewind " + shell.Quote(r.Bucket) + prose.Mark(r.listFile != "", " --prefixes "+shell.Quote(r.listFile)) + flags
+func (r rewind) command(flags ...string) remedy.Command {
+	return remedy.Command{"bucket", "rewind", r.Bucket}.WithIf(r.listFile != "", "--prefixes", r.listFile).With(flags...)
 }
 
-func spanFlags(c changes.Choice) string {
-	flags := " --since " + flagTime(c.Since) + " --until " + flagTime(c.Until)
+func spanFlags(c changes.Choice) []string {
+	flags := []string{"--since", flagTime(c.Since), "--until", flagTime(c.Until)}
 	for _, key := range c.Keys {
-		flags += " --key " + shell.Quote(key)
+		flags = append(flags, "--key", key)
 	}
 	return flags
 }
 
 // again returns this command with times that do not move.
-func (r rewind) again() string {
-	when := " --to " + flagTime(r.To)
+func (r rewind) again() remedy.Command {
+	line := r.command("--to", flagTime(r.To))
 	if r.Undo != nil {
-		when = spanFlags(*r.Undo)
+		line = r.command(spanFlags(*r.Undo)...)
 	}
-	if r.reopensMissing() {
-		when += " --until " + flagTime(r.MissingAt)
-	}
-	return r.command(when) + prose.Mark(r.Missing, " --missing") + prose.Mark(r.Reopen, " --reopen") + prose.Mark(r.Expose, " --allow-exposure") +
-		prose.Mark(r.DropLocked, " --drop-locked") + prose.Mark(r.Incomplete, " --allow-incomplete")
+	return line.WithIf(r.reopensMissing(), "--until", flagTime(r.MissingAt)).
+		WithIf(r.Missing, "--missing").
+		WithIf(r.Reopen, "--reopen").
+		WithIf(r.Expose, "--allow-exposure").
+		WithIf(r.DropLocked, "--drop-locked").
+		WithIf(r.Incomplete, "--allow-incomplete")
 }

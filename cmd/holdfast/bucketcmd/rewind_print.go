@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 )
 
@@ -78,7 +78,7 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	case p.Locked > 0 && dry && !r.DropLocked:
 		a.WarnAs(messages.WarnRewindLimited, "it would remove or unlock %s, so the rewind needs --drop-locked", locked)
 	case p.Locked > 0 && !dry && !a.JSON:
-		a.PrintHint("holds keep %s; to list them: holdfast bucket locked %s", locked, r.name)
+		a.Printf("holds keep %s; to list them: %v\n", locked, remedy.Command{"bucket", "locked", r.name})
 	}
 }
 
@@ -94,17 +94,17 @@ func (r rewind) printWhole(a *cli.App, p bucketpast.Plan, dry bool) {
 	switch when := typed.FormatTime(r.To); {
 	case p.Blank:
 		a.Printf("%s has no objects, and had none at %s\n", r.target(), when)
-		a.PrintHint("to list the prefixes: holdfast bucket du %s", r.name)
+		a.Printf("to list the prefixes: %v\n", remedy.Command{"bucket", "du", r.name})
 	case p.Empty():
 		a.Printf("%s is already as it was at %s\n", r.target(), when)
-		a.PrintHint("if all is back and an alarm remains, accept that loss; see: holdfast loss list")
+		a.Printf("if all is back and an alarm remains, accept that loss; see: %v\n", remedy.Command{"loss", "list"})
 	case dry:
 		a.Printf("rewinding %s to %s would change:\n", r.target(), when)
 		r.printChanges(a, p)
 	default:
 		a.Printf("%s is as it was at %s:\n", r.target(), when)
 		r.printChanges(a, p)
-		a.PrintHint("to undo this: %s", r.command(" --to "+flagTime(undoTo(p))))
+		a.Printf("to undo this: %v\n", r.command("--to", flagTime(undoTo(p))))
 	}
 }
 
@@ -113,7 +113,7 @@ func (r rewind) printSelected(a *cli.App, p bucketpast.Plan, dry bool) {
 	switch {
 	case p.Blank:
 		a.Printf("nothing to undo: %s has no change%s in that span\n", r.target(), prose.Mark(len(r.keys) > 0, " by that key"))
-		a.PrintHint("to see its changes: holdfast history --bucket %s --by key", shell.Quote(r.Bucket))
+		a.Printf("to see its changes: %v\n", remedy.Command{"history", "--bucket", r.Bucket, "--by", "key"})
 	case idle && r.Reopen:
 		a.Printf("nothing is left to reopen in %s\n", r.target())
 	case idle && r.Undo == nil:
@@ -132,7 +132,7 @@ func (r rewind) printSelected(a *cli.App, p bucketpast.Plan, dry bool) {
 		a.Printf("if a conflict names another stolen key, give both keys in one rewind\n")
 	}
 	if !dry && !p.Empty() {
-		a.PrintHint("to undo this: %s", r.command(spanFlags(ownChanges(p))))
+		a.Printf("to undo this: %v\n", r.command(spanFlags(ownChanges(p))...))
 	}
 }
 

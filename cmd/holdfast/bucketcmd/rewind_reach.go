@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 )
 
@@ -73,15 +74,16 @@ func (r rewind) warnOfReach(a *cli.App, p bucketpast.Plan, w leftWork) {
 	wider := changes.Choice{Since: r.Undo.Since, Until: r.Undo.Until, Keys: slices.Concat(r.keys, w.keys)}
 	for _, name := range w.buckets {
 		where := prose.Mark(name == r.name, "other parts of ") + "bucket " + name
-		a.WarnAs(messages.WarnRewindLimited, "this leaves changes by that key in %s; to see them: holdfast bucket rewind %s%s --dry-run", where, name, spanFlags(wider))
+		a.WarnAs(messages.WarnRewindLimited, "this leaves changes by that key in %s; to see them: %v",
+			where, remedy.Command{"bucket", "rewind", name}.With(spanFlags(wider)...).With("--dry-run"))
 	}
 	rulesLinger := p.Caveats.RulesUndone && p.Reach.Expired == 0 && !slices.Contains(r.keys, table.ByLifecycle)
 	if len(r.keys) > 0 && (rulesLinger || p.Reach.ExpiredLater > 0) {
-		a.WarnAs(messages.WarnRewindLimited, "that key has set lifecycle rules or tags; to bring back what the rules have deleted: %s",
-			r.command(" --since "+flagTime(r.Undo.Since)+" --key "+table.ByLifecycle))
+		a.WarnAs(messages.WarnRewindLimited, "that key has set lifecycle rules or tags; to bring back what the rules have deleted: %v",
+			r.command("--since", flagTime(r.Undo.Since), "--key", table.ByLifecycle))
 	}
 	if len(w.warnings) > 0 && !a.JSON {
 		r.Undo = &wider
-		a.PrintHint("to add those changes: %s", r.again())
+		a.Printf("to add those changes: %v\n", r.again())
 	}
 }

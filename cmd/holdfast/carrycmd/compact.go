@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/ownstore"
@@ -107,10 +108,10 @@ func explainNoWork(ctx context.Context, a *cli.App, s *vault.Session, plan *comp
 
 func endCompaction(a *cli.App, plan *compact.Plan, err error) error {
 	if err == nil && len(plan.With(carry.Unknown)) > 0 {
-		return exit.WithHint(fmt.Errorf("%s could not be read or replaced", prose.Plural(len(plan.With(carry.Unknown)), "snapshot")), exit.Unread,
-			"their data stays; run holdfast check, then the same command again")
+		return exit.WithRemedy(fmt.Errorf("%s could not be read or replaced", prose.Plural(len(plan.With(carry.Unknown)), "snapshot")), exit.Unread,
+			remedy.Stepf("their data stays; run %v, then the same command again", remedy.Command{"check"}))
 	}
-	return a.Written(err, "free disk space and run the same command again")
+	return a.Written(err, remedy.Stepf("free disk space and run the same command again"))
 }
 
 // applyCompaction makes the new snapshots, and passes the IDs of the old ones on.
@@ -147,7 +148,7 @@ func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string,
 // explainThin adds the next step if new snapshots lack a safe margin.
 func explainThin(err error) error {
 	if errors.Is(err, carry.ErrThin) {
-		return exit.WithHint(err, exit.Below, "nothing was deleted; run the same command again when the vault passes holdfast status --exit-code")
+		return exit.WithRemedy(err, exit.Below, remedy.Stepf("nothing was deleted; run the same command again when the vault passes %v", remedy.Command{"status", "--exit-code"}))
 	}
 	return err
 }
@@ -175,7 +176,8 @@ func printPendingSpace(a *cli.App, p compact.Pending) {
 	case p.Until.IsZero():
 		a.Printf("later   %s of deleted snapshots are not freed yet; --apply frees them, or else the next deletion\n", prose.FormatSize(p.Bytes))
 	default:
-		a.PrintHint("later   snapshots in the trash keep old %s until %s; run holdfast compact --apply again after that", a.OutTerms("segments", "data"), typed.FormatTime(p.Until))
+		a.Printf("later   snapshots in the trash keep old %s until %s; run %v again after that\n",
+			a.OutTerms("segments", "data"), typed.FormatTime(p.Until), remedy.Command{"compact", "--apply"})
 	}
 }
 
@@ -207,7 +209,8 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 	a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutTerms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
 	a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
 	if plan.Later.Segments > 0 {
-		a.PrintHint("part    the nodes have room for only a part now; when its space is free, run holdfast compact again for about %s more", prose.FormatSize(plan.Later.Freed))
+		a.Printf("part    the nodes have room for only a part now; when its space is free, run %v again for about %s more\n",
+			remedy.Command{"compact"}, prose.FormatSize(plan.Later.Freed))
 	}
 	if !applied {
 		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Replica.Charter().Guardians) == 0, " --phrase-file FILE"))
@@ -220,11 +223,11 @@ func printOtherGain(a *cli.App, o compact.Other) {
 		a.Emit(compactDeviceMessage{Device: o.Device, Revoked: o.Revoked, gain: gainOf(o.Gain)})
 		return
 	}
-	next := "run holdfast compact there, which needs the right to read"
+	next := remedy.Stepf("run %v there, which needs the right to read", remedy.Command{"compact"})
 	if o.Revoked {
-		next = "it is revoked, so only holdfast forget frees them"
+		next = remedy.Stepf("it is revoked, so only %v frees them", remedy.Command{"forget"})
 	}
-	a.Printf("device %s has about %s to free%s: %s\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutTerms(" in "+prose.Plural(o.Segments, "segment"), ""), next)
+	a.Printf("device %s has about %s to free%s: %v\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutTerms(" in "+prose.Plural(o.Segments, "segment"), ""), next)
 }
 
 func printCompactStep(a *cli.App, st *compact.Step) {

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
 	"holdfast/vault"
@@ -130,7 +131,7 @@ func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
 func partlyKnown(s *vault.Session, st poll.Standing) error {
 	if err := st.Enough(); err != nil {
 		return exit.AwaitNodes(fmt.Errorf("only the known snapshots of vault %s were considered: %w", s.Replica.Profile.Name, err), exit.Network,
-			"run the same command when more members answer; holdfast status names the silent ones")
+			remedy.Stepf("run the same command when more members answer; %v names the silent ones", remedy.Command{"status"}))
 	}
 	return nil
 }
@@ -150,13 +151,13 @@ func endCopy(a *cli.App, plan *carry.Copy, err, stale error) error {
 	case len(plan.Skipped) > 0:
 		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(len(plan.Skipped), "snapshot")), exit.Unread, "the warnings say why; the same command tries only these again")
 	case plan.Thin:
-		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, "the network completes the copies when more operators are up; holdfast status shows the margin")
+		return exit.AwaitNodes(snaps.ErrBelow, exit.Below, remedy.Stepf("the network completes the copies when more operators are up; %v shows the margin", remedy.Command{"status"}))
 	case stale != nil:
 		return stale
 	case plan.Unsaved != nil:
 		return exit.WithHint(errors.New("the source's revocations were not saved; see above"), exit.Failed, "run the same command again before the destination's next forget")
 	}
-	return a.Written(nil, "free disk space and run the same command again")
+	return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 }
 
 func warnStaleTags(ctx context.Context, a *cli.App, plan *carry.Copy, to string) {
@@ -165,8 +166,8 @@ func warnStaleTags(ctx context.Context, a *cli.App, plan *carry.Copy, to string)
 		a.Warn("the tags of earlier copies were not compared: %v", err)
 	}
 	for _, s := range stale {
-		a.Warn("snapshot %.8s was retagged (added %q, removed %q), and keep rules for its copy do not see that; next: holdfast tag --vault %s %.8s with --add or --remove",
-			s.Source, s.Added, s.Removed, to, s.Copy)
+		a.Warn("snapshot %.8s was retagged (added %q, removed %q), and keep rules for its copy do not see that; next: %v with --add or --remove",
+			s.Source, s.Added, s.Removed, remedy.Command{"tag", "--vault", to, fmt.Sprintf("%.8s", s.Copy)})
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"holdfast/gateway/bucketcopy"
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/poll"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -92,9 +93,8 @@ func (c bucketCopy) checkDestination(from, to *vault.Session) error {
 	}
 	for _, l := range c.contents.Locks {
 		if l.Weakened(c.from.Now, limit(from), limit(to)) {
-			c.Warn("compliance mode in bucket %s gets shorter strict holds in vault %s, or none; "+
-				"raise its limit, then repeat the copy: holdfast vault change --strict-holds TIME --vault %s --phrase-file KIT",
-				l.Bucket, to.Replica.Name(), to.Replica.Name())
+			c.Warn("compliance mode in bucket %s gets shorter strict holds in vault %s, or none; raise its limit, then repeat the copy: %v",
+				l.Bucket, to.Replica.Name(), remedy.Command{"vault", "change", "--strict-holds", "TIME", "--vault", to.Replica.Name(), "--phrase-file", "KIT"})
 		}
 	}
 	return nil
@@ -141,7 +141,7 @@ func (c bucketCopy) end(r bucketcopy.Result, from *vault.Session, st poll.Standi
 			"the warnings say why; the same command tries only these again")
 	case c.from.Doubt != nil:
 		return exit.AwaitNodes(fmt.Errorf("only the known state of the buckets of vault %s was copied: %w", from.Replica.Name(), c.from.Doubt),
-			exit.Network, "run the same command when more nodes answer; holdfast status names the silent ones")
+			exit.Network, remedy.Stepf("run the same command when more nodes answer; %v names the silent ones", remedy.Command{"status"}))
 	}
-	return c.Written(partlyKnown(from, st), "free disk space and run the same command again")
+	return c.Written(partlyKnown(from, st), remedy.Stepf("free disk space and run the same command again"))
 }

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/carry"
@@ -140,9 +141,9 @@ func (t *ImportTally) add(o restic.Outcome) {
 
 // CutShort explains an error that has ended the run. A backup's hints would say that nothing was kept.
 func (t *ImportTally) CutShort(ctx context.Context, err error) error {
-	hint := fmt.Sprintf("%s imported so far; the same command continues", prose.Plural(t.States[restic.Imported], "snapshot"))
+	hint := remedy.Stepf("%s imported so far; the same command continues", prose.Plural(t.States[restic.Imported], "snapshot"))
 	if ctx.Err() != nil {
-		return exit.WithHint(context.Cause(ctx), exit.Interrupted, hint)
+		return exit.WithRemedy(context.Cause(ctx), exit.Interrupted, hint)
 	}
 	if errors.Is(err, check.ErrLostMeanwhile) {
 		return exit.WithHint(err, exit.Unread, "keep the repository; the same command imports again what is out of reach")
@@ -152,9 +153,9 @@ func (t *ImportTally) CutShort(ctx context.Context, err error) error {
 	}
 	e := exit.Explain(err)
 	if !exit.PlanOf(err).Has(exit.FixCause) || errors.As(err, new(exit.Checkpointed)) {
-		hint = e.Hint + "; " + hint
+		hint = remedy.Stepf("%v; %v", e.Hint, hint)
 	}
-	return exit.WithHint(err, e.Exit, hint)
+	return exit.WithRemedy(err, e.Exit, hint)
 }
 
 func (t *ImportTally) end() error {
@@ -169,8 +170,8 @@ func (t *ImportTally) end() error {
 	case t.grown != nil:
 		return exit.WithHint(t.grown, exit.Unread, "keep the repository; stop restic's jobs and run the same command again")
 	case t.thin:
-		const until = "keep the repository until the vault passes holdfast status --exit-code"
-		return exit.WithHint(snaps.ErrBelow, exit.Below, until+prose.Mark(t.dropped, ", and for good if you need what was left out; see above"))
+		until := remedy.Stepf("keep the repository until the vault passes %v", remedy.Command{"status", "--exit-code"})
+		return exit.WithRemedy(snaps.ErrBelow, exit.Below, remedy.Stepf("%v%s", until, prose.Mark(t.dropped, ", and for good if you need what was left out; see above")))
 	case t.dropped:
 		return exit.WithHint(errors.New("all data was imported, but not every entry or attribute; see above"), exit.Unread, "keep the repository if you need them")
 	}
@@ -219,7 +220,7 @@ func printImportTally(a *cli.App, t ImportTally, m *restic.Import) {
 	default:
 		a.Printf("imported %s, %s read; %d present already, %d failed\n", prose.Plural(n[restic.Imported], "snapshot"), prose.FormatSize(m.Read.Load()), n[restic.Present], n[restic.Failed])
 		if t.end() == nil {
-			a.Say("before you delete the repository: holdfast check --vault %s --read-data", m.To.Replica.Profile.Name)
+			a.Say("before you delete the repository: %v", remedy.Command{"check", "--vault", m.To.Replica.Profile.Name, "--read-data"})
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -119,12 +120,12 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 	}
 	isUnread := len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil
 	if err == nil && isUnread {
-		return exit.WithHint(errNotAllRead, exit.Unread, "run holdfast check, then the same command again")
+		return exit.WithRemedy(errNotAllRead, exit.Unread, remedy.Stepf("run %v, then the same command again", remedy.Command{"check"}))
 	}
 	if err == nil && changes {
 		err = notRewritten(plan)
 	}
-	return a.Written(err, "free disk space and run the same command again")
+	return a.Written(err, remedy.Stepf("free disk space and run the same command again"))
 }
 
 // rewriteAndRequest prints the plan. With --apply it makes the new snapshots, and requests the deletion of the old ones.
@@ -147,8 +148,8 @@ func rewriteAndRequest(ctx context.Context, a *cli.App, s *vault.Session, plan *
 func notRewritten(plan *carry.Rewrite) error {
 	if asked := plan.With(carry.Asked); len(asked) > 0 {
 		id := asked[0].Request.Hex()[:8]
-		return exit.WithHint(cli.Waiting{Err: fmt.Errorf("%w: snapshot %.8s keeps the content until request %s is carried out", deleting.ErrWaiting, asked[0].Snapshot.ID(), id)}, exit.Forbidden,
-			fmt.Sprintf("run holdfast release run %s once it has passed, then the same command again; or veto it, and add the snapshot's ID to the command", id))
+		return exit.WithRemedy(cli.Waiting{Err: fmt.Errorf("%w: snapshot %.8s keeps the content until request %s is carried out", deleting.ErrWaiting, asked[0].Snapshot.ID(), id)}, exit.Forbidden,
+			remedy.Stepf("run %v once it has passed, then the same command again; or veto it, and add the snapshot's ID to the command", remedy.Command{"release", "run", id}))
 	}
 	if spared := plan.Spared(); len(spared) > 0 {
 		hint := "to ask again, run the same command with the IDs of the snapshots marked holds"
@@ -255,8 +256,8 @@ func sumUpRewrite(a *cli.App, plan *carry.Rewrite, applied bool) {
 	case going == 0 && stays:
 		a.Say("nothing can be rewritten now")
 	case going == 0:
-		a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in holdfast trash list, or %s with another snapshot",
-			a.ErrTerms("share a segment", "are stored together"))
+		a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in %v, or %s with another snapshot",
+			remedy.Command{"trash", "list"}, a.ErrTerms("share a segment", "are stored together"))
 	case !applied:
 		deleting.SayWhatCopiesKeep(a)
 		a.Say("%s would be replaced; nothing was changed; next: run the same command with --apply", prose.Plural(going, "snapshot"))

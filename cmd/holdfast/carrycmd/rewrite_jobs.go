@@ -34,7 +34,7 @@ func adviseExcluding(a *cli.App, s *vault.Session, plan *carry.Rewrite, f backup
 		name, _ := s.Replica.Home.Find(j.Value("vault")) // empty for a vault that this machine lacks
 		isConcerned := name == s.Replica.Name() && coversRemoved(j, plan)
 		if isConcerned && len(flags) > 0 {
-			a.Say("to leave the files out of job %s: %s", j.Name, remedy.Command{"config", "change", j.Name}.With(flags...))
+			a.Say("to leave the files out of job %s: %v", j.Name, remedy.Command{"config", "change", j.Name}.With(flags...))
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (a *App) WithAdvice(c *cobra.Command) {
 // Advised gives those hints to one failure. The command's name and flags decide which of them apply.
 func (a *App) Advised(c *cobra.Command, err error) error {
 	if lapse := new(failure.LapseError); errors.As(err, &lapse) && !errors.As(err, new(exit.Hinted)) {
-		return exit.WithHint(err, exit.NoRight, lapse.Next)
+		return exit.WithRemedy(err, exit.NoRight, lapse.Next...)
 	}
 	if err == nil || c.Context().Err() != nil {
 		return err
@@ -74,7 +74,7 @@ func (a *App) advise(s *vault.Session, err error) error {
 		return err
 	}
 	if lapse := failure.Lapse(s, err); lapse != nil {
-		return exit.WithHint(err, exit.Explain(err).Exit, lapse.Next)
+		return exit.WithRemedy(err, exit.Explain(err).Exit, lapse.Next...)
 	}
 	if advisesReplacement(err) {
 		return withinRules(s, a.withWaysOn(s, err))
@@ -82,10 +82,10 @@ func (a *App) advise(s *vault.Session, err error) error {
 	return a.withWaysOn(s, err)
 }
 
-// MoreHint adds a clause to the hint of an error, and changes nothing else about it.
+// MoreHint adds a step to the hint of an error, and changes nothing else about it.
 type MoreHint struct {
 	Err  error
-	Text string
+	Step remedy.Remedy
 }
 
 func (m MoreHint) Error() string { return m.Err.Error() }

@@ -57,8 +57,6 @@ type App struct {
 
 	Outcome Outcome // what the command has reported
 
-	Listing string // if not empty, warnings and hints name this command in place of holdfast snapshots, which needs the nodes
-
 	CheckOnly bool // stop before the vault is opened: see ErrChecked
 
 	Lists []fs.FileInfo // where lists were read from: see ReadList

@@ -40,7 +40,7 @@ func (a *App) AskEnds(ctx context.Context, s *vault.Session) (tell func()) {
 func (a *App) tellEnds(ctx context.Context, s *vault.Session, ends []holders.End) {
 	ends = slices.DeleteFunc(ends, func(e holders.End) bool { return e.Kind == holders.EndGrant && e.Key != s.Replica.Device() })
 	for _, n := range health.NoticesOf(ends) {
-		a.WarnAs(messages.WarnEnding, "%s", n.Line(s.Replica.Charter()))
+		a.WarnAs(messages.WarnEnding, "%v", n.Line(s.Replica.Charter()))
 	}
 	if a.Forward != nil && len(ends) > 0 {
 		a.Forward(ctx, s.Replica.Vault(), EndNews(ends, s.Replica.Charter(), s.Replica.Council().Now()))
@@ -61,7 +61,7 @@ type End struct {
 func EndsOf(ends []holders.End, ch ledger.Charter) []End {
 	out := []End{}
 	for _, e := range ends {
-		out = append(out, End{Kind: e.Kind, Name: e.Name, Key: e.Key.String(), Until: Time(e.At), Expired: e.Over, Message: health.EndNotice{e}.Line(ch)})
+		out = append(out, End{Kind: e.Kind, Name: e.Name, Key: e.Key.String(), Until: Time(e.At), Expired: e.Over, Message: health.EndNotice{e}.Line(ch).String()})
 	}
 	return out
 }
@@ -71,7 +71,7 @@ func EndsOf(ends []holders.End, ch ledger.Charter) []End {
 func EndNews(ends []holders.End, ch ledger.Charter, now time.Time) (all []news.News) {
 	const month = "2006-01"
 	for _, e := range ends {
-		n := news.News{Kind: news.NewsKind(e.Kind + "_expires"), Time: now, Who: e.Name, Charter: ch, Open: true, Until: e.At, Text: health.EndNotice{e}.Line(ch)}
+		n := news.News{Kind: news.NewsKind(e.Kind + "_expires"), Time: now, Who: e.Name, Charter: ch, Open: true, Until: e.At, Text: health.EndNotice{e}.Text() + "; ", Step: health.EndNotice{e}.Next(ch)}
 		stage := fmt.Sprintf("%s/%d", e.At.UTC().Format(month), noticeStage(e.At.Sub(now)))
 		switch {
 		case e.Kind == holders.EndDeparture: // it is news again once there is a remedy, and when a request for that has passed

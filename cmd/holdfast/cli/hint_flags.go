@@ -9,7 +9,7 @@ import (
 
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/node/nodehost"
 	"holdfast/vault/local"
 )
@@ -21,6 +21,7 @@ type HintFlags struct {
 	mu      sync.Mutex
 	Running *cobra.Command // as typed; not a command that a job runs
 	Reach   VaultReach
+	Listing remedy.Command // if not nil, it is named in place of holdfast snapshots, which needs the nodes
 	told    situation.Told // without the kit's words
 	outer   *HintFlags     // whose lock is used instead of mu, since cobra changes their common tree while it is read
 }
@@ -86,44 +87,71 @@ func (h *HintFlags) change(do func()) {
 	}
 }
 
-// Complete returns a text with the flags added to each command that it names.
-func (h *HintFlags) Complete(text string) string {
-	if !strings.Contains(text, "holdfast ") {
-		return text
-	}
+// Complete returns a command with the flags that it needs.
+func (h *HintFlags) Complete(line remedy.Command) remedy.Command {
 	h.change(func() {
 		if h.Running == nil {
 			return
 		}
-		done := len(text)
-		for _, c := range slices.Backward(CommandsIn(h.Running.Root(), text)) {
-			if c.End <= done && c.Cmd.HasParent() && !slices.Contains(c.Args, "--help") && !c.needsValue() {
-				text, done = text[:c.Start]+h.withFlags(c, text[c.Start:c.End])+text[c.End:], c.Start
-			}
+		if h.Listing != nil && slices.Equal(line, remedy.Command{"snapshots"}) {
+			line = h.Listing
+			return
+		}
+		c := named(h.Running.Root(), line)
+		if !c.HasParent() || slices.Contains(line, "--help") || lacksValue(c, line) {
+			return
+		}
+		for _, f := range append(h.flagsFor(c), h.ownersFlags(c, line)...) {
+			line = f.addTo(c, line)
 		}
 	})
-	return text
+	return line
 }
 
-func (h *HintFlags) withFlags(c NamedCommand, line string) string {
-	for _, f := range append(h.flagsFor(c.Cmd), h.ownersFlags(c)...) {
-		flag := "--" + f.name
-		given := " " + flag + " " + shell.Quote(f.value)
-		switch {
-		case f == defaultDir:
-			line = strings.Replace(line, " --dir DIR", "", 1)
-		case f.value == "" || c.Cmd.Flag(f.name) == nil:
-		case slices.Contains(c.Args, flag):
-			if f.name == "dir" {
-				line = strings.Replace(line, " --dir DIR", given, 1)
-			}
-		case f.name == "dir" && strings.Contains(line, " --"): // first, as in the usage lines
-			line = strings.Replace(line, " --", given+" --", 1)
-		default:
-			line += given
+// named returns the command whose words a line begins with.
+func named(c *cobra.Command, line remedy.Command) *cobra.Command {
+	for _, word := range line {
+		at := slices.IndexFunc(c.Commands(), func(below *cobra.Command) bool { return below.Name() == word })
+		if at < 0 {
+			break
 		}
+		c = c.Commands()[at]
 	}
-	return line
+	return c
+}
+
+// lacksValue reports whether a line ends with a flag that would take the next word as its value.
+func lacksValue(c *cobra.Command, line remedy.Command) bool {
+	name, isFlag := strings.CutPrefix(line[len(line)-1], "--")
+	f := c.Flag(name)
+	return isFlag && f != nil && f.NoOptDefVal == ""
+}
+
+// addTo gives a line the flag, if its command has it and the line does not. A node's folder replaces the placeholder DIR.
+func (f flagValue) addTo(c *cobra.Command, line remedy.Command) remedy.Command {
+	line = slices.Clone(line)
+	flag := "--" + f.name
+	end := len(line)
+	if at := slices.Index(line, "--"); at >= 0 {
+		end = at
+	}
+	at := slices.Index(line[:end], flag)
+	hasPlaceholder := at >= 0 && slices.Equal(line[at:min(at+2, end)], []string{"--dir", "DIR"})
+	switch {
+	case hasPlaceholder && f == defaultDir:
+		return slices.Delete(line, at, at+2)
+	case f.value == "", c.Flag(f.name) == nil:
+		return line
+	case hasPlaceholder:
+		return slices.Replace(line, at, at+2, flag, f.value)
+	case at >= 0:
+		return line
+	}
+	firstFlag := slices.IndexFunc(line, func(word string) bool { return strings.HasPrefix(word, "--") })
+	if f.name == "dir" && firstFlag >= 0 { // as in the usage lines
+		end = firstFlag
+	}
+	return slices.Insert(line, end, flag, f.value)
 }
 
 type flagValue struct{ name, value string }

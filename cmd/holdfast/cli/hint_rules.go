@@ -31,7 +31,7 @@ func withinRules(s *vault.Session, err error) error {
 	if !charters.RefusesReplacement(s.Replica.Chain(), failing, s.Replica.Options.Now()) {
 		return err
 	}
-	return exit.WithRemedy(err, exit.Explain(err).Exit, append(exit.PlanOf(err), remedy.Remedy{Text: "but such a replacement " + charters.NeedsGuardians})...)
+	return exit.WithRemedy(err, exit.Explain(err).Exit, append(exit.PlanOf(err), remedy.Stepf("but such a replacement %v", charters.NeedsGuardians()))...)
 }
 
 // advisesReplacement reports whether the remedy for a cause is to replace an operator.
@@ -45,8 +45,8 @@ func OrReplace(err error, kind exit.Kind, text string) error {
 }
 
 // ownersFlags returns the flag without which a vault that has no guardians refuses a request to delete.
-func (h *HintFlags) ownersFlags(c NamedCommand) []flagValue {
-	requests := IsUnder(c.Cmd, "forget", "compact", "rewrite", "bucket forget") && slices.Contains(c.Args, "--apply")
+func (h *HintFlags) ownersFlags(c *cobra.Command, line remedy.Command) []flagValue {
+	requests := IsUnder(c, "forget", "compact", "rewrite", "bucket forget") && slices.Contains(line, "--apply")
 	if requests && h.Reach.Unguarded {
 		return []flagValue{{"phrase-file", "KIT"}}
 	}
@@ -70,7 +70,7 @@ func (a *App) withNowHint(c *cobra.Command, s *vault.Session, err error) error {
 	waits := errors.As(err, new(Waiting)) || errors.Is(err, requests.ErrNeedsOwner)
 	applies := hasNow && !excludesNow
 	if applies && waits && NeedsNoWait(s) {
-		return MoreHint{err, "the disks are your own, so --now does it today: " + withNow(a.Args).String()}
+		return MoreHint{err, remedy.Stepf("the disks are your own, so --now does it today: %v", withNow(a.Args))}
 	}
 	return err
 }

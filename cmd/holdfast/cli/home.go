@@ -58,7 +58,7 @@ func (a *App) Options() local.Options {
 	return local.Options{
 		Book: addressbook.Book{Dir: h.Dir, Shared: nodehost.DefaultDir()},
 		Now:  a.Now, Stored: a.Stored.Add,
-		Warn: warn, Terms: choose, CurrentOperator: a.CurrentOperator,
+		Warn: warn, Complete: a.Hints.Complete, Terms: choose, CurrentOperator: a.CurrentOperator,
 		Wait: time.Duration(a.Wait), Rates: p2p.Rates{Up: int64(a.Up), Down: int64(a.Down)},
 		Waits: func() {
 			a.Say("another holdfast process is writing to this vault; waiting for it, at most %s (--retry-lock)", a.Wait)
@@ -170,7 +170,8 @@ func (a *App) SyncedWith(ctx context.Context, o local.Options) (*vault.Session, 
 // WarnOfMove tells a reader that jobs may have written to another vault.
 func (a *App) WarnOfMove(s *vault.Session) {
 	if m, found := oldvault.Unfinished(s.Replica.Home, s.Replica.Vault()); found {
-		a.WarnAs(messages.WarnNewerVault, "a move is unfinished, so newer backups may be in vault %[1]s; to read them, add --vault %[1]s, as in: holdfast snapshots --vault %[1]s", m.NewName)
+		a.WarnAs(messages.WarnNewerVault, "a move is unfinished, so newer backups may be in vault %s; to read them, add --vault %s, as in: %v",
+			m.NewName, m.NewName, listSnapshots(m.NewName))
 	}
 }
 

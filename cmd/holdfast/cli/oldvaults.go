@@ -30,7 +30,7 @@ func (a *App) withOldVaults(c *cobra.Command, err error) error {
 			again = listSnapshots
 		}
 		if pointers := a.pointers(again); len(pointers) > 0 {
-			return MoreHint{err, strings.Join(pointers, "; ")}
+			return MoreHint{err, remedy.Stepf("%v", pointers)}
 		}
 	case IsUnder(c, "find", "history") && !flags.Changed("restore"):
 		a.warnOf(a.pointers(a.again(c)))
@@ -45,19 +45,19 @@ func (a *App) PointToOldVaults() { a.warnOf(a.pointers(listSnapshots)) }
 
 func listSnapshots(vault string) remedy.Command { return remedy.Command{"snapshots", "--vault", vault} }
 
-func (a *App) warnOf(pointers []string) {
-	for _, text := range pointers {
-		a.Warn("%s", text)
+func (a *App) warnOf(pointers remedy.Plan) {
+	for _, step := range pointers {
+		a.Warn("%v", step)
 	}
 }
 
-func (a *App) pointers(command func(vault string) remedy.Command) (all []string) {
+func (a *App) pointers(command func(vault string) remedy.Command) (all remedy.Plan) {
 	s := a.lastVault.Load()
 	if s == nil {
 		return nil
 	}
 	for _, left := range oldvault.Behind(s.Replica) {
-		all = append(all, "the old vault "+left.Name+" may have more, because "+left.Why+"; to look there, run: "+command(left.Reader).String())
+		all = append(all, remedy.Stepf("the old vault %s may have more, because %s; to look there, run: %v", left.Name, left.Why, command(left.Reader)))
 	}
 	return all
 }

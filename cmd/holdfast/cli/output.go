@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/diskfault"
 	"holdfast/internal/visible"
 	"holdfast/p2p/denial"
@@ -23,6 +23,7 @@ import (
 // output.
 func (a *App) Printf(format string, args ...any) {
 	if !a.Silent {
+		remedy.Completer(a.Hints.Complete).Fill(args)
 		a.wrote(Writef(a.Out, format, args...))
 	}
 }
@@ -37,11 +38,11 @@ func (a *App) wrote(err error) {
 var ErrCut = errors.New("the output is incomplete: no disk space is left for standard output")
 
 // Written is the end of a command whose results somebody works with. Hint says how to get them.
-func (a *App) Written(end error, hint string) error {
+func (a *App) Written(end error, hint ...remedy.Remedy) error {
 	if !a.cut.Load() {
 		return end
 	}
-	return exit.WithHint(errors.Join(ErrCut, end), exit.Full, hint)
+	return exit.WithRemedy(errors.Join(ErrCut, end), exit.Full, hint...)
 }
 
 // PrintFile writes a whole text file: as it is into a pipe, line by line on a terminal.
@@ -56,14 +57,9 @@ func (a *App) PrintFile(text string) error {
 	return nil
 }
 
-// PrintHint writes a line of results that may name a command.
-func (a *App) PrintHint(format string, args ...any) {
-	a.Printf("%s\n", a.Hints.Complete(fmt.Sprintf(format, args...)))
-}
-
 // PrintSentence writes a line that a terminal would break in the middle of a word.
 func (a *App) PrintSentence(text string) {
-	text = prose.Wrap(visible.Text(a.Hints.Complete(text)), a.Width())
+	text = prose.Wrap(visible.Text(text), a.Width())
 	for line := range strings.Lines(text + "\n") {
 		a.Printf("%s\n", strings.TrimSuffix(line, "\n"))
 	}
@@ -94,7 +90,7 @@ func (a *App) ToldCount() int64 { return a.toldCount.Load() }
 // Say writes a status line for a person, unless none is wanted.
 func (a *App) Say(format string, args ...any) {
 	if !a.Quiet && !a.JSON {
-		a.Tell("holdfast: " + a.Hints.Complete(fmt.Sprintf(format, args...)))
+		a.Tell("holdfast: " + a.Sprintf(format, args...))
 	}
 }
 
@@ -104,24 +100,22 @@ func (a *App) Warn(format string, args ...any) { a.WarnAs("", format, args...) }
 // WarnAs is Warn with a kind, which a warning needs if the page can meet it in ordinary use.
 func (a *App) WarnAs(kind messages.WarningKind, format string, args ...any) {
 	if a.JSON {
-		a.EmitErr(messages.Warning{Kind: kind, Message: a.complete(fmt.Sprintf(format, args...))})
+		a.EmitErr(messages.Warning{Kind: kind, Message: a.Sprintf(format, args...)})
 		return
 	}
-	text := fmt.Sprintf(format, args...)
+	text := a.Sprintf(format, args...)
 	for _, arg := range args {
 		if err, ok := arg.(error); ok {
 			text = a.reword(a.withoutNodes(text, err), err)
 		}
 	}
-	a.Tell("warning: " + a.complete(failure.Shorten(prose.OneLine(text), 400)))
+	a.Tell("warning: " + failure.Shorten(prose.OneLine(text), 400))
 }
 
-// complete makes the commands in a text work as they are printed.
-func (a *App) complete(text string) string {
-	if a.Listing != "" {
-		text = strings.ReplaceAll(text, "holdfast snapshots", a.Listing)
-	}
-	return a.Hints.Complete(text)
+// Sprintf words a line that is about to be printed. Each command, remedy and plan among the arguments gains the flags
+// that it needs in this run. All of the app's functions that take a format do that.
+func (a *App) Sprintf(format string, args ...any) string {
+	return remedy.Completer(a.Hints.Complete).Sprintf(format, args...)
 }
 
 // Aside sends results to standard error until end is called, for a preparation whose results are not the command's.
@@ -149,17 +143,18 @@ func (a *App) Fail(err error) int {
 	if a.Reported {
 		return e.Exit.Code
 	}
-	e.Hint = a.hintForDisks(err)
+	e.Hint = a.hintForDisks(err).Ordered()
 	if more := new(MoreHint); errors.As(err, more) {
-		e.Hint += "; " + more.Text
+		e.Hint = append(e.Hint, more.Step)
 	}
-	e.Message, e.Hint = a.complete(e.Message), a.complete(e.Hint)
+	e.Hint = e.Hint.Each(a.Hints.Complete)
+	hint := e.Hint.String()
 	var stuck StuckError
 	isStuck := errors.As(err, &stuck)
 	if a.JSON {
 		a.EmitErr(messages.Failure{
-			Code: e.Exit.Code, Message: e.Message, WaysOn: stuck.Ways, Remedies: messages.RemediesOf(exit.PlanOf(err)),
-			Error: messages.FailureDetail{Code: e.Exit.Name, Class: e.Exit.Class, Hint: e.Hint, Message: e.Message},
+			Code: e.Exit.Code, Message: e.Message, WaysOn: stuck.Ways, Remedies: e.Hint.Ordered(),
+			Error: messages.FailureDetail{Code: e.Exit.Name, Class: e.Exit.Class, Hint: hint, Message: e.Message},
 		})
 		return e.Exit.Code
 	}
@@ -170,14 +165,14 @@ func (a *App) Fail(err error) int {
 	var waiting Waiting
 	if errors.As(err, &waiting) && !isStuck && waiting.Error() == err.Error() {
 		a.Tell("waiting: " + prose.OneLine(cmp.Or(waiting.Text, e.Message)))
-		a.Tell("next: " + prose.OneLine(e.Hint))
+		a.Tell("next: " + prose.OneLine(hint))
 		return e.Exit.Code
 	}
 	if a.Everyday || a.ErrHidesNetwork() {
-		e.Message = a.Hints.Complete(a.reword(exit.Explain(err).Message, err))
+		e.Message = a.reword(e.Message, err)
 	}
 	a.Tell("error: " + failure.Shorten(prose.OneLine(e.Message), errorRoom(e.Exit, err)))
-	a.Tell("hint: " + prose.OneLine(e.Hint))
+	a.Tell("hint: " + prose.OneLine(hint))
 	return e.Exit.Code
 }
 

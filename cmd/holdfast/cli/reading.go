@@ -14,6 +14,7 @@ import (
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/keyfile"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
@@ -216,13 +217,15 @@ func ParseQuota(s string) (int64, error) {
 
 var errNoKit = errors.New("--phrase-file is needed: a file with the kit or the 24 words, or - for standard input")
 
-const hintKitLost = "give the file of the kit; if the kit is lost, holdfast vault move carries everything into a new vault with a new kit"
+func hintKitLost() remedy.Remedy {
+	return remedy.Stepf("give the file of the kit; if the kit is lost, %v carries everything into a new vault with a new kit", remedy.Command{"vault", "move"})
+}
 
 // ReadKit reads a kit or words from a file; - is standard input.
 func (a *App) ReadKit(path string) (kit local.Kit, _ error) {
 	defer func() { a.Hints.NoteKit(kit) }()
 	if path == "" {
-		return local.Kit{}, exit.WithHint(errNoKit, exit.Usage, hintKitLost)
+		return local.Kit{}, exit.WithRemedy(errNoKit, exit.Usage, hintKitLost())
 	}
 	if path == "-" && a.CanAsk() {
 		return a.askKit()
@@ -235,7 +238,7 @@ func (a *App) ReadKit(path string) (kit local.Kit, _ error) {
 		return local.Kit{}, exit.WithHint(err, exit.Usage, "let this user read the file, or give it on standard input: --phrase-file - < KIT")
 	}
 	if err != nil {
-		return local.Kit{}, exit.WithHint(err, exit.Usage, hintKitLost)
+		return local.Kit{}, exit.WithRemedy(err, exit.Usage, hintKitLost())
 	}
 	defer f.Close()
 	kit, err = local.ReadKit(f)

@@ -81,12 +81,12 @@ func (a *App) reword(message string, err error) string {
 }
 
 // hintForDisks returns the hint of an error. The owner of a store is sent to his disks, where others wait for nodes.
-func (a *App) hintForDisks(err error) string {
+func (a *App) hintForDisks(err error) remedy.Plan {
 	plan := exit.PlanOf(err)
 	at := slices.IndexFunc(plan, func(r remedy.Remedy) bool { return r.Kind == exit.NodesReturn || r.Kind == exit.AwaitQuorum })
 	if at < 0 || !a.ErrHidesNetwork() {
 		return exit.Explain(err).Hint
 	}
-	plan[at].Text, plan[at].Command = "{command} says what the disks need; then run the same command again", remedy.Command{"status"}
-	return plan.String()
+	plan[at] = remedy.Stepf("%v says what the disks need; then run the same command again", remedy.Command{"status"}).As(plan[at].Kind)
+	return plan
 }

@@ -12,7 +12,6 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/p2p/denial"
 	"holdfast/p2p/network/pass"
@@ -97,11 +96,11 @@ func wayByNewVault(s *vault.Session, answering int) messages.Way {
 			messages.WayStep{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
 			messages.WayStep{Command: "holdfast recover --name " + freeName(s, s.Replica.Name()+"-read") + " --phrase-file KIT"})
 	}
-	command := "holdfast vault move --vault " + s.Replica.Name()
+	command := remedy.Command{"vault", "move", "--vault", s.Replica.Name()}
 	if s.Replica.Rights().CanRead() && !s.Replica.Rights().CanAppend() { // a recovered machine has no jobs yet
-		command = "holdfast setup --move --vault " + s.Replica.Name()
+		command = remedy.Command{"setup", "--move", "--vault", s.Replica.Name()}
 	}
-	w.Steps = append(w.Steps, messages.WayStep{Command: command + prose.Mark(answering < enough, " --allow-few-operators")})
+	w.Steps = append(w.Steps, messages.WayStep{Command: command.WithIf(answering < enough, "--allow-few-operators").String()})
 	return w
 }
 
@@ -139,7 +138,7 @@ func freeName(s *vault.Session, wanted string) string {
 
 // AnsweringAddress returns where this machine reaches a member that has answered.
 func AnsweringAddress(s *vault.Session) string {
-	return shell.Quote(append(s.Replica.AnsweringAddrs(), "ADDR")[0])
+	return append(s.Replica.AnsweringAddrs(), "ADDR")[0]
 }
 
 // exactSpan writes whole seconds as a flag takes them.
@@ -162,11 +161,12 @@ func (w waysOn) Plan() remedy.Plan {
 	case w.ordered != nil:
 		return remedy.Plan{{Kind: situation.FinishReplace, Text: "finish replacing the disk", Command: w.ordered}}
 	}
-	text := "carry everything into a new vault with {command}"
+	canRescue := len(w.silent) > 0 && len(w.Ways[1].Steps) > 0
+	move := remedy.Stepf("carry everything into a new vault with %v%s; %v prints the commands", remedy.Command{"vault", "move"},
+		prose.Mark(canRescue, ", or rescue this vault with the saved node keys"), remedy.Command{"status"}).As(situation.KindOf(status.StepMove))
 	if len(w.silent) > 0 {
-		text = "if " + w.gone() + ", " + text + prose.Mark(len(w.Ways[1].Steps) > 0, ", or rescue this vault with the saved node keys")
+		move = move.When("if " + w.gone())
 	}
-	move := remedy.Remedy{Kind: situation.KindOf(status.StepMove), Text: text + "; holdfast status prints the commands", Command: remedy.Command{"vault", "move"}}
 	if w.frozen {
 		return append(w.store.Plan(status.Step{Kind: status.StepBringBack, Names: w.silent, ThenFinish: true}), move)
 	}
@@ -235,19 +235,19 @@ func (a *App) withWaysOn(s *vault.Session, err error) error {
 		return exit.WithRemedy(StuckError{err, w}, e.Exit, w.Plan()...)
 	}
 	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
-		return exit.WithHint(StuckError{err, w}, e.Exit, e.Hint)
+		return exit.WithRemedy(StuckError{err, w}, e.Exit, e.Hint...)
 	}
 	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
-		e.Hint = "stored data can be restored" // the vault would refuse new vote keys
+		e.Hint = remedy.Planf("stored data can be restored") // the vault would refuse new vote keys
 	}
 	if errors.Is(err, ledger.ErrFrozen) && s.Replica.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
-		e.Hint = "stored data can be restored"
+		e.Hint = remedy.Planf("stored data can be restored")
 	}
 	if v := s.Replica.Voters(); v.LacksAnswers() && w.awaitsOperators() && !denial.In(err) {
 		err = stoppedError{err, v, w.silent}
-		e.Hint = "nothing was acknowledged; try again when they are back"
+		e.Hint = remedy.Planf("nothing was acknowledged; try again when they are back")
 	}
-	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Plan{{Text: e.Hint}}, w.Plan()...)...)
+	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Planf("%v", e.Hint), w.Plan()...)...)
 }
 
 func (w waysOn) awaitsOperators() bool {

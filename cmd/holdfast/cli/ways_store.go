@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -148,7 +147,7 @@ func inFolders(store situation.Store, silent bool, err error) error {
 	hasOwnStep := chosen || errors.Is(err, charters.ErrUnfinished)
 	if hasOwnStep && len(own) > 0 && !own.Has(exit.NodesReturn) {
 		own = own.Ordered()
-		own[0].Text = "then: " + cmp.Or(own[0].Text, remedy.Here)
+		own[0] = own[0].After("then: ")
 		next = append(next, own...)
 	}
 	if e.Exit == exit.Below {

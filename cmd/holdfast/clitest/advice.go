@@ -36,28 +36,16 @@ type Reported struct {
 // ReportedBy reads the outcome of a command.
 func ReportedBy(a *cli.App) (r Reported) {
 	of := func(c concern.Concern) Advice {
-		return Advice{c.Kind, c.Key, c.Subject, c.Kind != "" && c.NeedsPerson(), asPrinted(a, c.Plan())}
+		return Advice{c.Kind, c.Key, c.Subject, c.Kind != "" && c.NeedsPerson(), c.Plan().Ordered().Each(a.Hints.Complete)}
 	}
 	r.Verdict = of(a.Outcome.Verdict)
 	for _, c := range a.Outcome.Concerns {
 		r.Concerns = append(r.Concerns, of(c))
 	}
 	if err := a.Outcome.Failure; err != nil {
-		r.Failure = Advice{Subject: exit.Explain(err).Message, Urgent: true, Plan: asPrinted(a, exit.PlanOf(err))}
+		r.Failure = Advice{Subject: exit.Explain(err).Message, Urgent: true, Plan: exit.PlanOf(err).Ordered().Each(a.Hints.Complete)}
 	}
 	return r
-}
-
-// asPrinted works only for arguments without spaces and quotes.
-func asPrinted(a *cli.App, plan remedy.Plan) remedy.Plan {
-	plan = plan.Ordered()
-	for i, r := range plan {
-		plan[i].Text = a.Hints.Complete(r.Text)
-		if r.Command != nil {
-			plan[i].Command = strings.Fields(strings.ReplaceAll(a.Hints.Complete(r.Command.String()), "'", ""))[1:]
-		}
-	}
-	return plan
 }
 
 // KnowsEveryRemedy fails a test unless a judge's table has exactly the kinds of remedies that the program declares.

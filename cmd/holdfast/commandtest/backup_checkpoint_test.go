@@ -35,7 +35,7 @@ func TestExplainInterruptedBackup(t *testing.T) {
 		{backuprun.Interrupted{Err: context.Canceled, Last: id}, "keeps what was sent before it", "the same command continues"},
 	} {
 		got := exit.Explain(exit.InterruptedError{Err: exit.Checkpointed{Err: fmt.Errorf("x: %w", &c.i), Last: id.Hex()[:8]}})
-		if got.Exit != exit.Interrupted || !strings.Contains(got.Message, c.message) || !strings.Contains(got.Hint, c.hint) {
+		if got.Exit != exit.Interrupted || !strings.Contains(got.Message, c.message) || !strings.Contains(got.Hint.String(), c.hint) {
 			t.Errorf("%+v: %+v", c.i, got)
 		}
 	}
@@ -47,7 +47,7 @@ func TestExplainWithCheckpoint(t *testing.T) {
 		object.ErrTooFewHolders: exit.Network, errors.New("anything else"): exit.Failed, exit.ErrCommand: exit.Failed,
 	} {
 		got := exit.Explain(exit.Checkpointed{Err: err, Last: "5d21a0f9"})
-		if got.Exit != want || !strings.Contains(got.Hint, "checkpoint 5d21a0f9 is kept") || strings.Contains(got.Hint, "nothing was saved") {
+		if got.Exit != want || !strings.Contains(got.Hint.String(), "checkpoint 5d21a0f9 is kept") || strings.Contains(got.Hint.String(), "nothing was saved") {
 			t.Errorf("%v: %+v", err, got)
 		}
 	}
@@ -86,7 +86,7 @@ func TestCheckpointIsTold(t *testing.T) {
 		if n := strings.Count(out.String(), s.ID()[:8]); n < 2 || strings.Count(out.String(), "\n") != 2 || strings.Contains(out.String(), "message_type") != json {
 			t.Errorf("%q", out.String())
 		}
-		if err := c.Explain(exit.ErrCommand); !strings.Contains(exit.Explain(err).Hint, s.ID()[:8]) {
+		if err := c.Explain(exit.ErrCommand); !strings.Contains(exit.Explain(err).Hint.String(), s.ID()[:8]) {
 			t.Errorf("%v", exit.Explain(err))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/remedy"
 )
 
 // fullDisk is standard output in a file that has no more room, or that is not open.
@@ -33,11 +34,11 @@ func TestCutResults(t *testing.T) {
 			} else {
 				a.Printf("bafkr4i\n")
 			}
-			end := a.Written(snaps.ErrBelow, "look again")
+			end := a.Written(snaps.ErrBelow, remedy.Stepf("look again"))
 			if !errors.Is(end, snaps.ErrBelow) || errors.Is(end, cli.ErrCut) != cut {
 				t.Errorf("%v: %v", cause, end)
 			}
-			if end := a.Written(nil, "look again"); cut && exit.Explain(end).Exit != exit.Full || !cut && end != nil {
+			if end := a.Written(nil, remedy.Stepf("look again")); cut && exit.Explain(end).Exit != exit.Full || !cut && end != nil {
 				t.Errorf("%v: %v", cause, end)
 			}
 		}

@@ -109,12 +109,12 @@ func TestSilenceAndRefusalAreToldApart(t *testing.T) {
 	down, forgot := fromNode(p2p.ErrUnreachable), refusedWith(ledgerrpc.ErrForgotten)
 	wantAll(t, none(down, down), "out of reach", "connection")
 	wantAll(t, none(forgot, forgot), "recover --offline", "new vault")
-	wantAll(t, none(down, forgot), "no answer from op-0", "op-1 answers but refuses", denial.HintAsk)
+	wantAll(t, none(down, forgot), "no answer from op-0", "op-1 answers but refuses", denial.HintAsk().String())
 }
 
 func TestExpiryIsAdvisedOnlyWhereItCanPass(t *testing.T) {
 	var ch ledger.Charter
-	wantAll(t, charters.TurnOnExpiry(ch), "needs guardians", "vault move --expiry-after")
+	wantAll(t, charters.TurnOnExpiry(ch).String(), "needs guardians", "vault move --expiry-after")
 	ch.Guardians = []ledger.Guardian{{Name: "Anna"}}
-	wantAll(t, charters.TurnOnExpiry(ch), "vault change --expiry-after")
+	wantAll(t, charters.TurnOnExpiry(ch).String(), "vault change --expiry-after")
 }

@@ -42,7 +42,7 @@ func TestExitsDiffer(t *testing.T) {
 // TestEveryCauseHasAHint: an error is two lines, what happened and what to do.
 func TestEveryCauseHasAHint(t *testing.T) {
 	for _, c := range exit.Causes() {
-		if c.Hint == "" || strings.HasSuffix(c.Hint, ".") || strings.ToLower(c.Hint[:1]) != c.Hint[:1] {
+		if hint := c.Hint.String(); hint == "" || strings.HasSuffix(hint, ".") || strings.ToLower(hint[:1]) != hint[:1] {
 			t.Errorf("%v: hint %q", c.Err, c.Hint)
 		}
 	}
@@ -62,7 +62,7 @@ func TestExplain(t *testing.T) {
 		{exit.InterruptedError{Err: errors.New("x")}, exit.Interrupted},
 		{exit.WithHint(local.ErrNoVault, exit.Unread, "hint"), exit.Unread},
 	} {
-		if got := exit.Explain(c.err); got.Exit != c.want || got.Hint == "" {
+		if got := exit.Explain(c.err); got.Exit != c.want || got.Hint.String() == "" {
 			t.Errorf("%v: exit %d, hint %q", c.err, got.Exit.Code, got.Hint)
 		}
 	}
@@ -70,7 +70,7 @@ func TestExplain(t *testing.T) {
 
 // An interruption that leaves something going on says so.
 func TestInterruptionWithHint(t *testing.T) {
-	if got := exit.Explain(exit.InterruptedError{Err: exit.WithHint(errors.New("x"), exit.Failed, "it goes on")}); got.Exit != exit.Interrupted || got.Message != "interrupted" || got.Hint != "it goes on" {
+	if got := exit.Explain(exit.InterruptedError{Err: exit.WithHint(errors.New("x"), exit.Failed, "it goes on")}); got.Exit != exit.Interrupted || got.Message != "interrupted" || got.Hint.String() != "it goes on" {
 		t.Errorf("%+v", got)
 	}
 }
@@ -92,7 +92,7 @@ func TestErrorIsTwoLines(t *testing.T) {
 func TestOnlyItsOwnForkNamesTheHeadsFile(t *testing.T) {
 	for err, want := range map[error]bool{replica.ErrOtherHead: true, poll.ErrFork: false} {
 		e := exit.Explain(fmt.Errorf("sync: %w", err))
-		if e.Exit != exit.Integrity || strings.Contains(e.Hint, "file `"+replica.RememberedName) != want {
+		if e.Exit != exit.Integrity || strings.Contains(e.Hint.String(), "file `"+replica.RememberedName) != want {
 			t.Errorf("%v: %+v", err, e)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/statuscmd"
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/erasure"
+	"holdfast/health"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault/holders"
@@ -25,11 +26,11 @@ func TestCodeThatTakesNoBackup(t *testing.T) {
 	cause := errors.New("members accept no backup with this erasure code")
 	st := status.Status{Voters: replica.Voters{Members: 10, Quorum: 7, Able: 10}, Room: holders.Room{Shards: 4, Needed: 5, Code: cause, Codes: []erasure.Code{{K: 4, N: 10}}}}
 	standing := poll.Standing{Freshness: ledger.FreshProven, Answers: 10, Members: 10}
-	got := statuscmd.Headline(st.Findings(standing), st, ch, standing)
-	if !strings.HasPrefix(got, "not safe: no backup is possible: "+cause.Error()) || !strings.HasSuffix(got, "next: holdfast vault change --code 4/10 --phrase-file KIT") {
+	got := statuscmd.Headline(st.Findings(standing), st, ch, standing, health.PlanFor)
+	if !strings.HasPrefix(got.String(), "not safe: no backup is possible: "+cause.Error()) || !strings.HasSuffix(got.String(), "next: holdfast vault change --code 4/10 --phrase-file KIT") {
 		t.Errorf("status: %s", got)
 	}
-	if e := exit.Explain(errors.Join(holders.ErrNoBackups, holders.ErrCode)); e.Exit != exit.Config || !strings.Contains(e.Hint, "holdfast vault change --phrase-file KIT") {
+	if e := exit.Explain(errors.Join(holders.ErrNoBackups, holders.ErrCode)); e.Exit != exit.Config || !strings.Contains(e.Hint.String(), "holdfast vault change --phrase-file KIT") {
 		t.Errorf("backup: %+v", e)
 	}
 	for _, f := range []vaultcmd.ChangeFlags{{ExpiryNewer: -1}, {Code: "2/4", ExpiryNewer: -1}} {

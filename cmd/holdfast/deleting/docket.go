@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -52,16 +52,17 @@ func (d OpenDocket) WhoHasSay(err error, k requests.Case, stance ledger.Stance) 
 	}
 	id, ch := k.ID()[:8], d.Charter
 	if k.Request.OwnerVetoes(ch) {
-		return exit.WithHint(err, exit.NoRight, "veto it as the owner, on any machine: holdfast release veto "+id+" --phrase-file KIT")
+		return exit.WithRemedy(err, exit.NoRight, remedy.Stepf("veto it as the owner, on any machine: %v", remedy.Command{"release", "veto", id, "--phrase-file", "KIT"}))
 	}
 	var names []string
 	for _, g := range ch.Guardians {
 		names = append(names, g.Name)
 	}
-	hint := fmt.Sprintf("only guardians can veto this request; ask one of them (%s) to run: holdfast guardian veto %s --key FILE --vault %s --bootstrap %s",
-		prose.Some(names), id, ch.ID(), d.Address)
+	hint := remedy.Stepf("only guardians can veto this request; ask one of them (%s) to run: %v",
+		prose.Some(names), remedy.Command{"guardian", "veto", id, "--key", "FILE", "--vault", ch.ID().String(), "--bootstrap", d.Address})
 	if k.Request.Kind != ledger.RequestCharter {
-		hint += "; if it is carried out, the words can undo it while the data is in the trash: holdfast release undo " + id + " --phrase-file KIT"
+		hint = remedy.Stepf("%v; if it is carried out, the words can undo it while the data is in the trash: %v",
+			hint, remedy.Command{"release", "undo", id, "--phrase-file", "KIT"})
 	}
-	return exit.WithHint(err, exit.NoRight, hint)
+	return exit.WithRemedy(err, exit.NoRight, hint)
 }

@@ -27,7 +27,7 @@ type sheet struct {
 }
 
 func (s sheet) line(format string, args ...any) {
-	s.a.PrintFolded(s.indent+"  ", s.indent+fmt.Sprintf(format, args...))
+	s.a.PrintFolded(s.indent+"  ", s.indent+s.a.Sprintf(format, args...))
 }
 
 func (s sheet) remain() string {

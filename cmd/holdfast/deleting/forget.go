@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/snapshot/retention"
@@ -72,8 +73,8 @@ func RunNamed(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice
 		return err
 	}
 	id := wider[0].ID()[:8]
-	return exit.WithHint(fmt.Errorf("%w: request %s has passed, and also names snapshots that are not named here", ErrWaiting, id), exit.Forbidden,
-		fmt.Sprintf("holdfast release show %s lists them all, and holdfast release run %s deletes them all; to delete only these, veto that request first", id, id))
+	return exit.WithRemedy(fmt.Errorf("%w: request %s has passed, and also names snapshots that are not named here", ErrWaiting, id), exit.Forbidden,
+		remedy.Stepf("%v lists them all, and %v deletes them all; to delete only these, veto that request first", remedy.Command{"release", "show", id}, remedy.Command{"release", "run", id}))
 }
 
 // AskFor requests the deletions that have not been requested yet.
@@ -98,11 +99,11 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 		SayWhatCopiesKeep(a)
 	}
 	if errors.Is(err, requests.ErrNeedsOwner) {
-		return exit.WithHint(needsWords{err}, exit.NoRight, "add --phrase-file KIT, which starts the cooling-off period"+
-			prose.Mark(!cli.NeedsNoWait(s), "; for a nightly job, "+HintAppoint))
+		return exit.WithRemedy(needsWords{err}, exit.NoRight, remedy.Stepf("add --phrase-file KIT, which starts the cooling-off period"),
+			HintAppoint().After("for a nightly job, ").OnlyIf(!cli.NeedsNoWait(s)))
 	}
 	if errors.Is(err, requests.ErrHeld) {
-		return exit.WithHint(err, exit.Forbidden, "nothing can delete it before then; holdfast hold list shows all holds")
+		return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("nothing can delete it before then; %v shows all holds", remedy.Command{"hold", "list"}))
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/snapshot/retention"
 	"holdfast/vault"
@@ -11,7 +12,9 @@ import (
 )
 
 // HintAppoint says how a vault gets guardians, with whom a job can delete.
-const HintAppoint = "appoint guardians: holdfast vault change --guardian A.pub --guardian B.pub --threshold 2 --phrase-file FILE"
+func HintAppoint() remedy.Remedy {
+	return remedy.Stepf("appoint guardians: %v", remedy.Command{"vault", "change", "--guardian", "A.pub", "--guardian", "B.pub", "--threshold", "2", "--phrase-file", "FILE"})
+}
 
 // KeepRules is what a job's forget would do, in its vault as this machine has last seen it.
 type KeepRules struct {
@@ -22,15 +25,17 @@ type KeepRules struct {
 
 // Check fails if the rules cannot do in this vault what they say.
 func (r KeepRules) Check(j jobs.Job) error {
-	const stale = "; if the vault was changed on another machine, run holdfast status first"
+	stale := remedy.Stepf("; if the vault was changed on another machine, run %v first", remedy.Command{"status"})
 	switch expires := r.Charter.Expiry != (ledger.Expiry{}); {
 	case !expires && len(r.Charter.Guardians) == 0:
-		return exit.WithHint(fmt.Errorf("job %s: its keep rules can never delete, because the vault has neither guardians nor routine expiry", j.Name),
-			exit.Config, "remove keep from "+j.File+", or "+HintAppoint+stale)
+		return exit.WithRemedy(fmt.Errorf("job %s: its keep rules can never delete, because the vault has neither guardians nor routine expiry", j.Name),
+			exit.Config, remedy.Stepf("remove keep from %s, or %v%v", j.File, HintAppoint(), stale))
 	case expires && r.Hold && !r.Charter.Upgraded():
-		return exit.WithHint(fmt.Errorf("job %s: keep.hold: %w", j.Name, vault.ErrNoHolds), exit.Config, HintUpgrade+stale)
+		return exit.WithRemedy(fmt.Errorf("job %s: keep.hold: %w", j.Name, vault.ErrNoHolds), exit.Config, remedy.Stepf("%v%v", HintUpgrade(), stale))
 	}
 	return nil
 }
 
-const HintUpgrade = "holdfast vault change --upgrade --phrase-file FILE"
+func HintUpgrade() remedy.Command {
+	return remedy.Command{"vault", "change", "--upgrade", "--phrase-file", "FILE"}
+}

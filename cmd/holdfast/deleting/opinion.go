@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
 )
@@ -58,6 +59,7 @@ func printUndone(a *cli.App, k requests.Case, releases int) {
 
 // SayAfterUndo follows an undo, which asks the members and no holder.
 func SayAfterUndo(a *cli.App) {
-	a.Say("%s", a.ErrWords("shards in the trash are not audited or repaired; run holdfast check on one of the vault's devices in an hour, when all holders have taken them back",
-		"data in the trash is not repaired; in an hour, check it on one of the vault's machines: holdfast check"))
+	a.Say("%s", a.ErrWords(a.Sprintf("shards in the trash are not audited or repaired; run %v on one of the vault's devices in an hour, when all holders have taken them back",
+		remedy.Command{"check"}),
+		a.Sprintf("data in the trash is not repaired; in an hour, check it on one of the vault's machines: %v", remedy.Command{"check"})))
 }

@@ -3,6 +3,7 @@ package deleting
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"holdfast/health/newstext"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
@@ -62,11 +64,12 @@ func Review(ctx context.Context, a *cli.App, v *visit.Visit, name string, all bo
 	case 1:
 		next := newstext.WhoMayVeto(open[0], ch)
 		if v.HasApproved(open[0]) {
-			next = "you have approved it; " + newstext.Veto(open[0], ch) + newstext.HowToComplete(open[0])
+			next = remedy.Stepf("you have approved it; %v%v", newstext.Veto(open[0], ch), newstext.HowToComplete(open[0]))
 		}
-		a.Say("1 request open%s; %s", in, announce.ForErr(a, next))
+		a.Say("1 request open%s; %s", in, announce.ForErr(a, a.Sprintf("%v", next)))
 	default:
-		a.Say("%s open%s; to veto one: holdfast guardian veto REQUEST; to approve one: holdfast guardian approve REQUEST", prose.Plural(len(open), "request"), in)
+		a.Say("%s open%s; to veto one: %v; to approve one: %v",
+			prose.Plural(len(open), "request"), in, remedy.Command{"guardian", "veto", "REQUEST"}, remedy.Command{"guardian", "approve", "REQUEST"})
 	}
 	return nil
 }
@@ -132,7 +135,7 @@ func (d OpenDocket) GiveOpinion(ctx context.Context, a *cli.App, k requests.Case
 	if now, err := d.Case(ctx, k.ID()); err == nil { // the opinion stands either way
 		PrintNext(a, "", now, d.Charter, f)
 		if now.State.Open() && stance == ledger.Approve {
-			a.Say("until it is carried out, you can still stop it: holdfast guardian veto %.8s", k.ID())
+			a.Say("until it is carried out, you can still stop it: %v", remedy.Command{"guardian", "veto", fmt.Sprintf("%.8s", k.ID())})
 		}
 	}
 	return nil
@@ -151,7 +154,8 @@ func askToApprove(ctx context.Context, a *cli.App, k requests.Case, show func(),
 	if err != nil || strings.EqualFold(answer, "yes") || strings.EqualFold(answer, "y") {
 		return err
 	}
-	return exit.WithHint(errors.New("not approved; nothing was signed"), exit.Failed, "the request stays open; to stop it: holdfast guardian veto "+k.ID()[:8])
+	return exit.WithRemedy(errors.New("not approved; nothing was signed"), exit.Failed, remedy.Stepf("the request stays open; to stop it: %v",
+		remedy.Command{"guardian", "veto", k.ID()[:8]}))
 }
 
 func (d OpenDocket) TakeBack(ctx context.Context, a *cli.App, k requests.Case) error {

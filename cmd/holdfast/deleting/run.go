@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -47,7 +48,7 @@ func RunAll(ctx context.Context, a *cli.App, s *vault.Session, meant func(reques
 	}
 	k, ch := waiting[0], s.Replica.Charter()
 	state := cli.Waiting{Err: WaitsFor(k), Text: fmt.Sprintf("deletion requested (%.8s); %s", k.ID(), announce.ForErr(a, newstext.WaitsFor(k, ch)))}
-	return exit.WithHint(state, exit.Forbidden, "run the same command again when the request has passed; "+announce.ForErr(a, newstext.WhoMayVeto(k, ch)))
+	return exit.WithHint(state, exit.Forbidden, "run the same command again when the request has passed; "+announce.ForErr(a, a.Sprintf("%v", newstext.WhoMayVeto(k, ch))))
 }
 
 // CarryOut carries out the requests that have passed, of those that are meant, and returns
@@ -98,8 +99,9 @@ func printCarried(a *cli.App, done requests.Carried, k requests.Case) {
 	snapshots := prose.Plural(len(k.Request.Targets), "snapshot")
 	a.Printf("%s by request %.8s\n", a.OutWords("released "+snapshots+" and "+prose.Plural(done.Segments, "segment"), "moved "+snapshots+" to the trash"), done.Request.Hex())
 	if len(k.Deleting()) > 0 {
-		a.Say("this request had already deleted the snapshots, and their trash period does not restart: see holdfast trash list")
+		a.Say("this request had already deleted the snapshots, and their trash period does not restart: see %v", remedy.Command{"trash", "list"})
 		return
 	}
-	a.Say("%s", announce.ForErr(a, a.ErrTerms("nodes", "the disks")+" keep the data until the trash period ends; to bring it back: holdfast release undo "+done.Request.Hex()[:8]))
+	a.Say("%s", announce.ForErr(a, a.Sprintf("%s keep the data until the trash period ends; to bring it back: %v",
+		a.ErrTerms("nodes", "the disks"), remedy.Command{"release", "undo", done.Request.Hex()[:8]})))
 }

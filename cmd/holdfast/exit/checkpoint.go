@@ -3,7 +3,9 @@ package exit
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"holdfast/internal/remedy"
 	"holdfast/vault/backuprun"
 )
 
@@ -23,18 +25,18 @@ func (c Checkpointed) hint() string {
 
 // interruptedBackup says what is left of a backup after Ctrl-C.
 func interruptedBackup(i *backuprun.Interrupted) explained {
-	const again = "the same command continues"
+	again := words("the same command continues from it")
 	id := ""
 	if i.Last.Defined() {
 		id = i.Last.Hex()[:8]
 	}
 	switch {
 	case id == "":
-		return explained{Interrupted, "interrupted before a checkpoint was made", "run the same command again; the data of this run will be sent again", nil}
+		return explained{Interrupted, "interrupted before a checkpoint was made", words("run the same command again; the data of this run will be sent again")}
 	case i.Kept:
-		return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was placed", id), again + " from it", nil}
+		return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was placed", id), again}
 	}
-	return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was sent before it", id), again + " from it", nil}
+	return explained{Interrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was sent before it", id), again}
 }
 
 // withKept puts the hint about a checkpoint behind the cause's own.
@@ -43,9 +45,9 @@ func withKept(err error, e explained) explained {
 	if !errors.As(err, &c) || e.Exit == Interrupted {
 		return e
 	}
-	if e.plan.Has(FixCause) {
-		e.Hint = "fix the cause and run the command again"
+	if e.Hint.Has(FixCause) {
+		e.Hint = remedy.Plan{{Kind: FixCause, Text: "fix the cause and run the command again"}}
 	}
-	e.Hint += "; " + c.hint()
+	e.Hint = slices.Concat(e.Hint, words(c.hint()))
 	return e
 }

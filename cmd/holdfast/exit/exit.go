@@ -69,53 +69,41 @@ func kindOf(err error) Kind {
 type explained struct {
 	Exit    Kind
 	Message string
-	Hint    string
-	plan    remedy.Plan // what Hint words; nil for a static hint
+	Hint    remedy.Plan
 }
 
 // Hinted carries the exit and the hint that the verb itself chose.
 type Hinted struct {
 	err  error
 	exit Kind
-	hint string
-	plan *remedy.Plan // what the hint words; nil for a static hint. The pointer keeps the error comparable.
+	hint *remedy.Plan // the pointer keeps the error comparable
 }
 
 func (h Hinted) Error() string { return h.err.Error() }
 
 func (h Hinted) Unwrap() error { return h.err }
 
-// WithHint lets a verb say what to do about an error that only it understands.
-func WithHint(err error, e Kind, hint string) error { return Hinted{err: err, exit: e, hint: hint} }
-
-// WithRemedy is WithHint for a failure of disks, copies, room or quorum.
+// WithRemedy lets a verb say what to do about an error that only it understands.
 func WithRemedy(err error, e Kind, remedies ...remedy.Remedy) error {
-	plan := remedy.Plan(remedies)
-	return Hinted{err, e, plan.String(), &plan}
+	return Hinted{err, e, new(remedy.Plan(remedies))}
+}
+
+// WithHint is WithRemedy for a step that names no command. That of lost data gives the data up.
+func WithHint(err error, e Kind, hint string) error {
+	return WithRemedy(err, e, remedy.Remedy{Text: hint, Destroys: e == Lost})
 }
 
 // NodesReturn is the kind of the remedy of AwaitNodes.
 const NodesReturn remedy.Kind = "nodes_return"
 
-// AwaitNodes is WithHint for a failure that ends when the vault's nodes work again. The owner of a store has no nodes
-// to wait for, and gets the remedies for his disks in the place of the hint.
-func AwaitNodes(err error, e Kind, hint string) error {
-	return WithRemedy(err, e, remedy.Remedy{Kind: NodesReturn, Text: hint})
+// AwaitNodes is WithRemedy for a failure that ends when the vault's nodes work again. The owner of a store has no nodes
+// to wait for, and gets the remedies for his disks in the place of the step.
+func AwaitNodes(err error, e Kind, step remedy.Remedy) error {
+	return WithRemedy(err, e, step.As(NodesReturn))
 }
 
-// PlanOf returns the remedies that an error's hint words. A static hint is one remedy without a kind.
-// That of lost data gives the data up.
-func PlanOf(err error) remedy.Plan {
-	var h Hinted
-	if errors.As(err, &h) && h.plan != nil {
-		return slices.Clone(*h.plan)
-	}
-	e := explainCause(err)
-	if e.plan != nil {
-		return e.plan
-	}
-	return remedy.Plan{{Text: e.Hint, Destroys: e.Exit == Lost}}
-}
+// PlanOf returns the remedies for an error.
+func PlanOf(err error) remedy.Plan { return slices.Clone(explainCause(err).Hint) }
 
 // UsageError marks an error as a mistake in the command line.
 func UsageError(err error) error { return WithHint(err, Usage, hintUsage) }
@@ -144,41 +132,40 @@ func explainCause(err error) explained {
 			return interruptedBackup(backup)
 		}
 		if errors.Is(err, charters.ErrUnfinished) {
-			return explained{Interrupted, "interrupted; the change is unfinished, and backups may be stopped", remedies()[charters.ErrUnfinished].String(), nil}
+			return explained{Interrupted, "interrupted; the change is unfinished, and backups may be stopped", remedies()[charters.ErrUnfinished]}
 		}
 		var h Hinted
 		if errors.As(in.Err, &h) {
-			return explained{Interrupted, "interrupted", h.hint, nil}
+			return explained{Interrupted, "interrupted", *h.hint}
 		}
-		return explained{Interrupted, "interrupted", "nothing was left in an inconsistent state; run the same command again", nil}
+		return explained{Interrupted, "interrupted", words("nothing was left in an inconsistent state; run the same command again")}
 	}
 	var h Hinted
 	if errors.As(err, &h) {
-		return explained{h.exit, err.Error(), h.hint, nil}
+		return explained{h.exit, err.Error(), *h.hint}
 	}
 	if errors.Is(err, linkguard.ErrForeignLink) {
-		return explained{Failed, err.Error(), "remove the link; or, if you trust where it leads, give the link itself to root with chown -h root LINK", nil}
+		return explained{Failed, err.Error(), words("remove the link; or, if you trust where it leads, give the link itself to root with chown -h root LINK")}
 	}
 	if e, ok := explainNode(err); ok {
 		return e
 	}
 	for _, c := range Causes() {
 		if errors.Is(err, c.Err) {
-			return planned(err, kindOf(c.Err), c.planFor(err))
+			return explained{kindOf(c.Err), err.Error(), c.planFor(err)}
 		}
 	}
 	if message, similar, ok := unknownCommand(err); ok {
-		return explained{Usage, message, similar + "run holdfast help all for the list of commands", nil}
+		return explained{Usage, message, remedy.Planf("%srun %v for the list of commands", similar, remedy.Command{"help", "all"})}
 	}
 	if errors.As(err, new(ofNode)) {
-		return explained{Failed, err.Error(), hintNothingNode, nil}
+		return explained{Failed, err.Error(), words(hintNothingNode)}
 	}
-	return planned(err, kindOf(err), remedy.Plan{{Kind: FixCause, Text: HintNothing}})
+	return explained{kindOf(err), err.Error(), remedy.Plan{{Kind: FixCause, Text: HintNothing}}}
 }
 
-func planned(err error, e Kind, plan remedy.Plan) explained {
-	return explained{Exit: e, Message: err.Error(), Hint: plan.String(), plan: plan}
-}
+// words returns a step that names no command.
+func words(text string) remedy.Plan { return remedy.Plan{{Text: text}} }
 
 // Unreadable makes a file that is missing, or may not be read, a mistake in the command line.
 func Unreadable(err error) error {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/diskfault"
 	"holdfast/ledger/member"
 	"holdfast/node/identity"
@@ -46,25 +47,27 @@ const hintRestoreFile = "restore this file, and no other, from your copy of the 
 type nodeCause struct {
 	Err  error
 	exit Kind
-	Hint string
+	Hint remedy.Plan
 }
 
 // nodeCauses go before causes for errors of nodes.
 func nodeCauses() []nodeCause {
 	return []nodeCause{
-		{syscall.EADDRINUSE, Config, "another program or another copy of this node uses that port: stop it, or change listen or admin in node.toml"},
-		{syscall.EADDRNOTAVAIL, Config, "correct listen or admin in node.toml: this machine does not have that address"},
-		{syscall.EMFILE, Failed, "raise the limit of open files: ulimit -n, or LimitNOFILE= of the service"},
-		{syscall.EROFS, Failed, "mount the disk of the node's folder for writing; the system's log (dmesg) says why it is read-only"},
-		{store.ErrFull, Full, "offer more with --capacity, or free space on the disk of the node's folder"},
-		{syscall.ENOSPC, Full, "free space on the disk of the node's folder: bytes (df) or inodes (df -i), whichever is used up"},
-		{fs.ErrPermission, Failed, "run the command as the user that the node runs as, or as root; the files in the node's folder belong to that user (ls -l)"},
-		{identity.ErrDamagedKey, Config, hintRestoreFile},
-		{identity.ErrDamagedCertificate, Failed, hintRestoreFile},
-		{member.ErrUnreadable, Failed, "if this began with an upgrade, run the earlier version. Otherwise move member.db away: " +
-			"the node rebuilds it. Vaults that follow their operators give it a new vote key, and the others' owners run holdfast vault change --renew --phrase-file KIT"},
-		{p2p.ErrConfig, Config, "correct the addresses or the name of the network in node.toml"},
-		{p2p.ErrUnreachable, Network, "check `bootstrap` in node.toml, and that those nodes are up"},
+		{syscall.EADDRINUSE, Config, words("another program or another copy of this node uses that port: stop it, or change listen or admin in node.toml")},
+		{syscall.EADDRNOTAVAIL, Config, words("correct listen or admin in node.toml: this machine does not have that address")},
+		{syscall.EMFILE, Failed, words("raise the limit of open files: ulimit -n, or LimitNOFILE= of the service")},
+		{syscall.EROFS, Failed, words("mount the disk of the node's folder for writing; the system's log (dmesg) says why it is read-only")},
+		{store.ErrFull, Full, words("offer more with --capacity, or free space on the disk of the node's folder")},
+		{syscall.ENOSPC, Full, words("free space on the disk of the node's folder: bytes (df) or inodes (df -i), whichever is used up")},
+		{fs.ErrPermission, Failed, words("run the command as the user that the node runs as, or as root; the files in the node's folder belong to that user (ls -l)")},
+		{identity.ErrDamagedKey, Config, words(hintRestoreFile)},
+		{identity.ErrDamagedCertificate, Failed, words(hintRestoreFile)},
+		{member.ErrUnreadable, Failed, remedy.Plan{
+			remedy.Stepf("run the earlier version. Otherwise move member.db away: the node rebuilds it. Vaults that follow their operators give it a new vote key, and the others' owners run %v",
+				remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}).When("if this began with an upgrade"),
+		}},
+		{p2p.ErrConfig, Config, words("correct the addresses or the name of the network in node.toml")},
+		{p2p.ErrUnreachable, Network, words("check `bootstrap` in node.toml, and that those nodes are up")},
 	}
 }
 
@@ -74,11 +77,11 @@ func explainNode(err error) (explained, bool) {
 		return explained{}, false
 	}
 	if diskfault.Of(err) == diskfault.Failing {
-		return explained{Failed, err.Error(), "look at the system's log (dmesg) and at the disk's health (smartctl)", nil}, true
+		return explained{Failed, err.Error(), words("look at the system's log (dmesg) and at the disk's health (smartctl)")}, true
 	}
 	for _, c := range nodeCauses() {
 		if errors.Is(err, c.Err) {
-			return explained{c.exit, err.Error(), c.Hint, nil}, true
+			return explained{c.exit, err.Error(), c.Hint}, true
 		}
 	}
 	return explained{}, false

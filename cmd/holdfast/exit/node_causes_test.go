@@ -30,7 +30,7 @@ func TestNodesAreExplainedAsNodes(t *testing.T) {
 		parent.AddCommand(failing)
 		AboutNodes(parent)
 		got := Explain(failing.RunE(failing, nil))
-		if got.Hint == "" || strings.Contains(got.Hint, "HOLDFAST_") || strings.Contains(got.Hint, "cache") || strings.Contains(got.Hint, "saved") {
+		if got.Hint.String() == "" || strings.Contains(got.Hint.String(), "HOLDFAST_") || strings.Contains(got.Hint.String(), "cache") || strings.Contains(got.Hint.String(), "saved") {
 			t.Errorf("%v: %q", err, got.Hint)
 		}
 		if before := Explain(fmt.Errorf("x: %w", err)); err != syscall.EADDRINUSE && before.Exit != got.Exit {
@@ -55,7 +55,7 @@ func TestDamagedIdentityNamesTheRemedy(t *testing.T) {
 	_, key := identity.ReadKeys(dir)
 	_, _, certificate := identity.ReadCertificate(dir)
 	for _, err := range []error{key, certificate} {
-		if got := Explain(ofNode{err}); got.Hint != hintRestoreFile || got.Exit != Explain(err).Exit {
+		if got := Explain(ofNode{err}); got.Hint.String() != hintRestoreFile || got.Exit != Explain(err).Exit {
 			t.Errorf("%v: %+v", err, got)
 		}
 	}

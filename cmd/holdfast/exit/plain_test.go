@@ -31,7 +31,7 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 		}
 	}
 	for _, c := range exit.Causes() {
-		check("the hint of "+c.Err.Error(), c.Hint)
+		check("the hint of "+c.Err.Error(), c.Hint.String())
 		if !slices.ContainsFunc(technicalErrors(), func(text string) bool { return strings.Contains(c.Err.Error(), text) }) {
 			check("an error", c.Err.Error())
 		}

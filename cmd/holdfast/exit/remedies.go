@@ -28,7 +28,7 @@ const (
 )
 
 // remedied is a row of Causes whose hint words its remedies.
-func remedied(err error) cause { return cause{err, remedies()[err].String()} }
+func remedied(err error) cause { return cause{err, remedies()[err]} }
 
 // remedies are those for causes of disks, room and quorum. A command that knows the vault's state may choose better ones.
 func remedies() map[error]remedy.Plan {
@@ -45,7 +45,7 @@ func remedies() map[error]remedy.Plan {
 		replica.ErrVotesLost:   {{Kind: RenewVotes, Text: "stored data can be restored; to allow backups again, the owner runs", Command: renew}},
 		ledger.ErrFrozen:       {{Kind: RenewVotes, Text: "backups are stopped because a change of the vault was interrupted: its owner repeats that command, or runs", Command: renew}},
 		nodeconfig.ErrVolumeHolds: {
-			{Kind: DrainVolume, Text: "run {command}, and wait until the volume is listed as drained",
+			{Kind: DrainVolume, Text: "run " + remedy.Here + ", and wait until the volume is listed as drained",
 				Command: remedy.Command{"node", "volume", "drain", "NAME"}},
 			lost,
 		},
@@ -64,11 +64,11 @@ func remedies() map[error]remedy.Plan {
 			remedy.NewVolume("only if the disk is lost, since its votes are discarded"),
 		},
 		object.ErrTooFewHolders: {{Kind: AwaitQuorum, Text: "try again when more nodes are up"}},
-		object.ErrOutOfReach:    {{Kind: AwaitQuorum, Text: "try again when more nodes are up; {command} says how many answer", Command: status}},
+		object.ErrOutOfReach:    {{Kind: AwaitQuorum, Text: "try again when more nodes are up; " + remedy.Here + " says how many answer", Command: status}},
 		object.ErrUnknownChunk:  {{Kind: AwaitQuorum, Text: "part of the index is out of reach; try again when more nodes are up"}},
 		poll.ErrTooFewNodes:     {{Kind: AwaitQuorum, Text: "start more nodes, or wait until those that are down are back"}},
 		poll.ErrNoQuorum:        {{Kind: AwaitQuorum, Text: "nothing was acknowledged; try again when more operators are up"}},
-		poll.ErrUnsure:          {{Kind: AwaitQuorum, Text: "run the same command again when more nodes are up; {command} says how many answer", Command: status}},
+		poll.ErrUnsure:          {{Kind: AwaitQuorum, Text: "run the same command again when more nodes are up; " + remedy.Here + " says how many answer", Command: status}},
 	}
 }
 

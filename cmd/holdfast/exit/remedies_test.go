@@ -10,7 +10,7 @@ import (
 func TestEachCauseKeepsItsRemedies(t *testing.T) {
 	for cause, want := range remedies() {
 		err := fmt.Errorf("backup: %w", cause)
-		if got := PlanOf(err); !reflect.DeepEqual(got, want) || Explain(err).Hint != want.String() {
+		if got := PlanOf(err); !reflect.DeepEqual(got, want) || Explain(err).Hint.String() != want.String() {
 			t.Errorf("%v: got %q, want %q", cause, got, want)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/concern"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/tomlfile"
@@ -76,7 +77,7 @@ func (k *keeping) savedRoutes() ([]notify.Route, error) {
 
 func (k *keeping) adviseRoute() {
 	if routes, _ := k.savedRoutes(); len(routes) == 0 { // the service warns of a broken file
-		k.Say("to be told when the backups stop: holdfast offsite keep --mail ADDRESS, or --webhook URL")
+		k.Say("to be told when the backups stop: %v, or --webhook URL", remedy.Command{"offsite", "keep", "--mail", "ADDRESS"})
 	}
 }
 

@@ -9,12 +9,15 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/friend"
 	"holdfast/offsite/friend/keptstore"
 	"holdfast/p2p/friendrpc"
 )
 
-const hintOffer = "to keep a friend's copy: holdfast offsite keep DIR --offer 500GB"
+func hintOffer() remedy.Remedy {
+	return remedy.Stepf("to keep a friend's copy: %v", remedy.Command{"offsite", "keep", "DIR", "--offer", "500GB"})
+}
 
 // isMeant reports whether a space matches the name and the folder on the command line. An absent one matches every space.
 func (k *keeping) isMeant(s friend.Space) bool {
@@ -56,7 +59,7 @@ func noneMeant(all []friend.Space) error {
 	if len(all) == 0 {
 		return friend.ErrUnused
 	}
-	return exit.WithHint(fmt.Errorf("no such copy is kept here, only: %s", namesOf(all)), exit.Usage, "to see their folders: holdfast offsite keep")
+	return exit.WithRemedy(fmt.Errorf("no such copy is kept here, only: %s", namesOf(all)), exit.Usage, remedy.Stepf("to see their folders: %v", remedy.Command{"offsite", "keep"}))
 }
 
 func namesOf(all []friend.Space) string {
@@ -82,11 +85,11 @@ func explainFor(s friend.Space, err error) error {
 	switch {
 	case errors.As(err, new(exit.Hinted)):
 	case errors.Is(err, keptstore.ErrAbsent):
-		return exit.WithHint(fmt.Errorf("%s: %w", s.Folder(), err), exit.Config, s.DiskStep())
+		return exit.WithRemedy(fmt.Errorf("%s: %w", s.Folder(), err), exit.Config, s.DiskStep())
 	case errors.Is(err, keptstore.ErrFull):
-		return exit.WithHint(err, exit.Full, "offer more, and run the command again: "+s.Command("--offer SIZE"))
+		return exit.WithRemedy(err, exit.Full, remedy.Stepf("offer more, and run the command again: %v", s.Command("--offer", "SIZE")))
 	case errors.Is(err, friendrpc.ErrNotice):
-		return exit.WithHint(errors.New("you have given notice for this space"), exit.Usage, "to withdraw it: "+s.Command("--offer SIZE"))
+		return exit.WithRemedy(errors.New("you have given notice for this space"), exit.Usage, remedy.Stepf("to withdraw it: %v", s.Command("--offer", "SIZE")))
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/offsite/friend"
 )
@@ -32,8 +33,8 @@ func (k *keeping) drop(ctx context.Context, s friend.Space) error {
 	}
 	d, err := k.home.PlanDrop(ctx, s, after)
 	if errors.Is(err, friend.ErrNothingStays) {
-		return exit.WithHint(fmt.Errorf("nothing was deleted: %w, so this would take the whole copy", err), exit.Usage,
-			"give a later time, which the owner finds with holdfast recover --offsite ADDRESS --list; to delete it all: "+s.Command("--end --now"))
+		return exit.WithRemedy(fmt.Errorf("nothing was deleted: %w, so this would take the whole copy", err), exit.Usage,
+			remedy.Stepf("give a later time, which the owner finds with %v; to delete it all: %v", remedy.Command{"recover", "--offsite", "ADDRESS", "--list"}, s.Command("--end", "--now")))
 	}
 	if err != nil {
 		return err
@@ -61,9 +62,9 @@ func (k *keeping) drop(ctx context.Context, s friend.Space) error {
 	}
 	k.Say("deleted; %s now takes %s", s.Label(), prose.FormatSize(k.home.HoldingOf(s).Counted()))
 	if !d.KeyEnded && s.IsPaired() {
-		k.Warn("the machine that sent this can still write; to end that: %s", s.Command("--new-line"))
+		k.Warn("the machine that sent this can still write; to end that: %v", s.Command("--new-line"))
 	}
-	k.Say("if the owner goes on with the same vault, that machine runs: holdfast offsite run --verify")
+	k.Say("if the owner goes on with the same vault, that machine runs: %v", remedy.Command{"offsite", "run", "--verify"})
 	return nil
 }
 

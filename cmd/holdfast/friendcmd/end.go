@@ -6,6 +6,7 @@ import (
 
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/friend"
 	"holdfast/offsite/friend/keptstore"
 )
@@ -20,7 +21,7 @@ func (k *keeping) end(ctx context.Context, s friend.Space) (err error) {
 	k.emitSpace(k.home.HoldingOf(s))
 	k.Say("notice is given: %s takes no more backups, and is deleted on %s", s.Label(), health.Date(s.Ends, k.Clock()))
 	k.Say("its owner can read it until then, and is told by that machine's next run")
-	k.Say("to withdraw the notice: %s", s.Command("--offer SIZE"))
+	k.Say("to withdraw the notice: %v", s.Command("--offer", "SIZE"))
 	k.warnIfStopped()
 	return nil
 }
@@ -42,7 +43,7 @@ func (k *keeping) endNow(ctx context.Context, s friend.Space) error {
 	k.emitSpace(friend.Holding{Space: s})
 	k.Say("the space of %s is taken back; the service tells its owner at that machine's next run", s.Label())
 	if all, _, _ := k.spaces(); len(all) == 0 { // it has just been read
-		k.Say("after that, to remove the service: holdfast offsite keep --stop")
+		k.Say("after that, to remove the service: %v", remedy.Command{"offsite", "keep", "--stop"})
 	}
 	return nil
 }

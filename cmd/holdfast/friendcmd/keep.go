@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/offsite/friend"
 	"holdfast/offsite/friend/keptstore"
@@ -177,9 +178,9 @@ func explain(err error) error {
 		return exit.WithHint(err, exit.Config, "the copies are not harmed; restore that file, or move it away and offer each space again "+
 			"with its DIR and --name, which gives its owner a new line")
 	case errors.Is(err, friend.ErrUnused):
-		return exit.WithHint(err, exit.Usage, hintOffer)
+		return exit.WithRemedy(err, exit.Usage, hintOffer())
 	case errors.Is(err, friend.ErrRunning):
-		return exit.WithHint(err, exit.Busy, "to end it: holdfast offsite keep --stop")
+		return exit.WithRemedy(err, exit.Busy, remedy.Stepf("to end it: %v", remedy.Command{"offsite", "keep", "--stop"}))
 	case errors.Is(err, friend.ErrReach):
 		return exit.UsageError(err)
 	case errors.Is(err, friend.ErrUnmounted):

@@ -7,6 +7,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/friend"
 	"holdfast/p2p/friendrpc"
 	"holdfast/p2p/network/invitation"
@@ -36,21 +37,21 @@ func (k *keeping) printLine(ctx context.Context, s friend.Space, kind invitation
 	k.sayUse(s, kind)
 	k.sayReach(s, found, settings.Reach)
 	k.warnIfStopped()
-	return k.Written(nil, "free some space, then: "+s.Command("--new-line"))
+	return k.Written(nil, remedy.Stepf("free some space, then: %v", s.Command("--new-line")))
 }
 
 func (k *keeping) sayUse(s friend.Space, kind invitation.Kind) {
 	switch kind {
 	case invitation.KeepRead:
-		k.Say("this line reads the encrypted copy until you print another; its holder gives it to holdfast recover --offsite LINE")
+		k.Say("this line reads the encrypted copy until you print another; its holder gives it to %v", remedy.Command{"recover", "--offsite", "LINE"})
 	case invitation.KeepAddress:
-		k.Say("send this line to the owner, who runs: holdfast offsite add LINE")
+		k.Say("send this line to the owner, who runs: %v", remedy.Command{"offsite", "add", "LINE"})
 	default:
 		if s.IsPaired() {
 			k.Say("the machine that used the last line has lost its access")
 		}
 		k.Say("send this line privately; it works once, within %s", prose.Plural(int(friendrpc.LineLife.Hours()/24), "day"))
-		k.Say("your friend then runs: holdfast offsite add LINE")
+		k.Say("your friend then runs: %v", remedy.Command{"offsite", "add", "LINE"})
 		k.Say("that machine must not be able to log in here or write to this disk, or a thief there could destroy the copy")
 		k.Say("offer three times the size of the copy: a new start after a fire needs room for a second one")
 		k.adviseRoute()
@@ -77,9 +78,10 @@ func (k *keeping) sayReach(s friend.Space, found reach.Found, c reach.Config) {
 		k.Say("only this machine can dial %s", at)
 	case messages.LimitLocal:
 		k.Say("%s can be dialled only from this network or its VPN%s", at, prose.Mark(found.Router != nil, ", and no router has forwarded the port"))
-		k.Say("for a friend elsewhere, forward TCP port %d and give --announce HOST:PORT; or holdfast offsite add will offer to be called", c.Listen.Port())
+		k.Say("for a friend elsewhere, forward TCP port %d and give --announce HOST:PORT; or %v will offer to be called",
+			c.Listen.Port(), remedy.Command{"offsite", "add"})
 	case messages.LimitMayChange:
-		k.Say("the line has the address %s, which can change at home; get a dynamic DNS name, as most routers offer, and then: %s", at, s.Command("--host-name NAME"))
+		k.Say("the line has the address %s, which can change at home; get a dynamic DNS name, as most routers offer, and then: %v", at, s.Command("--host-name", "NAME"))
 	}
 }
 

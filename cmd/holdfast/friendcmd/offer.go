@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/shell"
@@ -44,7 +45,7 @@ func (k *keeping) makeOffer(ctx context.Context) error {
 		if k.home.NeedsLine(s) {
 			return k.printLine(ctx, s, invitation.Keep)
 		}
-		k.Say("the line of %s was printed earlier; a new one cuts off the machine that used it: %s", s.Label(), s.Command("--new-line"))
+		k.Say("the line of %s was printed earlier; a new one cuts off the machine that used it: %v", s.Label(), s.Command("--new-line"))
 		k.Say("for another friend, add --name with a new name")
 		return nil
 	}
@@ -93,11 +94,11 @@ func (k *keeping) offerSpace(offer int64) (s friend.Space, err error) {
 func (k *keeping) checkNew(others []friend.Space) error {
 	name := cmp.Or(k.name, defaultName)
 	if i := slices.IndexFunc(others, func(s friend.Space) bool { return s.IsCalled(name) }); i >= 0 {
-		return exit.WithHint(fmt.Errorf("a copy is already kept as %s, in %s", name, others[i].Dir), exit.Usage,
-			"for another friend, add --name with a new name; to have that space here: "+others[i].Command("--move-here "+shell.Quote(k.dir)))
+		return exit.WithRemedy(fmt.Errorf("a copy is already kept as %s, in %s", name, others[i].Dir), exit.Usage,
+			remedy.Stepf("for another friend, add --name with a new name; to have that space here: %v", others[i].Command("--move-here "+shell.Quote(k.dir))))
 	}
 	if k.dir == "" {
-		return exit.WithHint(errors.New("a new space needs a folder"), exit.Usage, hintOffer)
+		return exit.WithRemedy(errors.New("a new space needs a folder"), exit.Usage, hintOffer())
 	}
 	return checkName("--name", name)
 }
@@ -164,7 +165,7 @@ func (k *keeping) move(ctx context.Context) error {
 	k.emitSpace(k.home.HoldingOf(s))
 	k.Say("%s is now kept in %s", s.Label(), s.Folder())
 	if beginsEmpty {
-		k.Say("tell its owner that the copy was lost; that machine's next run sends it again, or at once: holdfast offsite run")
+		k.Say("tell its owner that the copy was lost; that machine's next run sends it again, or at once: %v", remedy.Command{"offsite", "run"})
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/offsite/friend"
 	"holdfast/p2p/network/invitation"
@@ -66,7 +67,7 @@ func (k *keeping) changeReach(ctx context.Context, isAll bool) error {
 		return k.printLine(ctx, meant[0], invitation.KeepAddress)
 	}
 	if isAll {
-		k.Say("next, for each of %s: holdfast offsite keep --name NAME --address-line", namesOf(all))
+		k.Say("next, for each of %s: %v", namesOf(all), remedy.Command{"offsite", "keep", "--name", "NAME", "--address-line"})
 	}
 	return nil
 }

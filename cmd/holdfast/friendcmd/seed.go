@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/bg"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/offsite"
 	"holdfast/offsite/friend"
 )
@@ -30,7 +31,8 @@ func (k *keeping) addSeed(ctx context.Context, s friend.Space) error {
 	err := k.home.Seed(ctx, s, cli.Absolute(k.seed), &count)
 	stop()
 	if errors.Is(err, offsite.ErrNoCopy) {
-		return exit.WithHint(err, exit.Usage, "give the folder that has ledger and shards in it; the owner makes it with holdfast offsite add FOLDER")
+		return exit.WithRemedy(err, exit.Usage,
+			remedy.Stepf("give the folder that has ledger and shards in it; the owner makes it with %v", remedy.Command{"offsite", "add", "FOLDER"}))
 	}
 	if err != nil {
 		return err

@@ -18,12 +18,13 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health/timeralarm"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/visible"
 	"holdfast/offsite/friend"
 )
 
-const startCommand = "holdfast offsite keep --start"
+func startCommand() remedy.Command { return remedy.Command{"offsite", "keep", "--start"} }
 
 // service returns the one service of a home. All its files are in the home, so it starts without the disks.
 func (k *keeping) service() (timer.Service, error) {
@@ -84,7 +85,7 @@ func (k *keeping) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	planned, err := unattended.PlanService(own, startCommand)
+	planned, err := unattended.PlanService(own, startCommand().String())
 	if err != nil {
 		return err
 	}
@@ -99,14 +100,14 @@ func (k *keeping) install(ctx context.Context) error {
 		Rehearse: func(context.Context) error { return nil }, // with it, a service that runs is started again
 		Ready:    k.awaitListening,
 		Refused: func(err error) error {
-			return exit.WithHint(fmt.Errorf("the service is not installed: %w", err), exit.Failed,
-				"fix the cause and run the same command again; or add --no-service, and keep holdfast offsite keep --serve running yourself")
+			return exit.WithRemedy(fmt.Errorf("the service is not installed: %w", err), exit.Failed,
+				remedy.Stepf("fix the cause and run the same command again; or add --no-service, and keep %v running yourself", remedy.Command{"offsite", "keep", "--serve"}))
 		},
 	})
 	switch {
 	case err != nil || !lasting:
 	case f.Scheduler == timer.Cron && timer.CronIsOff(ctx):
-		k.WarnAs(messages.WarnNeedsLogin, "cron does not run, so the service will not start after a reboot; then run: %s", startCommand)
+		k.WarnAs(messages.WarnNeedsLogin, "cron does not run, so the service will not start after a reboot; then run: %v", startCommand())
 	default:
 		k.Say("the service %s runs, and starts with the machine", own.Name)
 	}
@@ -198,7 +199,7 @@ func (k *keeping) stop(ctx context.Context) error {
 	}
 	unattended.RemoveProgramCopy(own)
 	k.emitService()
-	k.Say("the service is stopped and removed; kept copies stay, and get no backups until: %s", startCommand)
+	k.Say("the service is stopped and removed; kept copies stay, and get no backups until: %v", startCommand())
 	return nil
 }
 
@@ -214,8 +215,8 @@ func (k *keeping) warnIfStopped() {
 		return
 	}
 	if k.noService {
-		k.Say("nothing answers the owner until you run: holdfast offsite keep --serve")
+		k.Say("nothing answers the owner until you run: %v", remedy.Command{"offsite", "keep", "--serve"})
 	} else {
-		k.WarnAs(messages.WarnNotRunning, "the service does not run; to start it: %s", startCommand)
+		k.WarnAs(messages.WarnNotRunning, "the service does not run; to start it: %v", startCommand())
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/friend"
 	"holdfast/offsite/friend/keptstore"
 )
@@ -76,16 +77,16 @@ func (k *keeping) status() error {
 		return nil
 	}
 	k.Reported = true
-	return exit.WithHint(errors.New("a kept copy needs attention"), exit.Attention, concerns[0].Next)
+	return exit.WithRemedy(errors.New("a kept copy needs attention"), exit.Attention, concerns[0].Plan()...)
 }
 
 func (k *keeping) printSurvey(s friend.Survey, concerns []concern.Concern) {
 	switch {
 	case len(s.Holdings) == 0:
 		k.Printf("This machine keeps no copy.\n")
-		k.Say(hintOffer)
+		k.Say("%v", hintOffer())
 		if s.Runs {
-			k.Say("the service still tells former owners so; to remove it: holdfast offsite keep --stop")
+			k.Say("the service still tells former owners so; to remove it: %v", remedy.Command{"offsite", "keep", "--stop"})
 		}
 		return
 	case slices.ContainsFunc(concerns, concern.Concern.NeedsPerson):
@@ -128,7 +129,7 @@ func (k *keeping) printHolding(h friend.Holding, now time.Time) {
 	case !h.Ends.IsZero():
 		line("notice is given: it takes no more backups, and is deleted on %s", health.Date(h.Ends, now))
 	case k.home.NeedsLine(h.Space):
-		line("its owner has no valid line: %s", h.Command("--new-line"))
+		line("its owner has no valid line: %v", h.Command("--new-line"))
 	case !h.IsPaired():
 		line("its line has not been used yet, and works until %s", health.Date(h.Rights.Expires, now))
 	}

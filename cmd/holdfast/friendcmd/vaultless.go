@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/friend"
 	"holdfast/vault/local"
 )
@@ -28,10 +29,10 @@ func WithKept(a *cli.App, status *cobra.Command) *cobra.Command {
 		}
 		a.Printf("This machine keeps copies for friends, and has no backups of its own.\n")
 		if unread := k.status(); unread != nil && !a.Reported {
-			return exit.WithHint(unread, exit.NoVault, exit.Explain(explain(unread)).Hint)
+			return exit.WithRemedy(unread, exit.NoVault, exit.Explain(explain(unread)).Hint...)
 		}
 		if !cli.Terminal(a.Out) {
-			a.Tell("holdfast: this machine has no vault, so status exits with 10; to check the kept copies in a script, run: holdfast offsite keep")
+			a.Tell(k.Sprintf("holdfast: this machine has no vault, so status exits with 10; to check the kept copies in a script, run: %v", remedy.Command{"offsite", "keep"}))
 		}
 		a.Reported = true
 		return err

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/offsite"
 	"holdfast/offsite/remote"
 	"holdfast/p2p/reach"
@@ -66,12 +67,13 @@ func (c *Copy) offerCalls(ctx context.Context, failure error) error {
 		return failure
 	}
 	PrintCallLine(c.app, offer)
-	hint := "ask the friend to switch the machine on, and send him the printed line for holdfast offsite keep --call LINE; then run the same command again"
+	hint := remedy.Stepf("ask the friend to switch the machine on, and send him the printed line for %v; then run the same command again",
+		remedy.Command{"offsite", "keep", "--call", "LINE"})
 	if offer.Found.Scope != reach.Public {
 		calls, _ := offer.Address.Calls()
-		hint += fmt.Sprintf("; unless you share a network, first forward TCP port %d at your router, and add --call-at HOST:PORT", calls.Listen.Port())
+		hint = remedy.Stepf("%v; unless you share a network, first forward TCP port %d at your router, and add --call-at HOST:PORT", hint, calls.Listen.Port())
 	}
-	return exit.WithHint(fmt.Errorf("%s: %w", PlaceOf(c.Address), failure), exit.Network, hint+"; or give the folder on his disk, carried over")
+	return exit.WithRemedy(fmt.Errorf("%s: %w", PlaceOf(c.Address), failure), exit.Network, remedy.Stepf("%v; or give the folder on his disk, carried over", hint))
 }
 
 // ReadingOptions are those with which a command reads a copy. It finds a friend wherever this machine's runs do.

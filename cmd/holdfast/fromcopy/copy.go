@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
@@ -185,7 +186,7 @@ func (c *Copy) explain(err error) error {
 		return hinted(exit.Usage, "give --as-of a later time. If the copy is older, the provider shows renewed locks as uploads: "+
 			"leave --as-of out, and choose a --snapshot from --list")
 	case errors.Is(err, download.ErrTooEarly):
-		return hinted(exit.Usage, "give --as-of a later time; holdfast recover --offsite ADDRESS --list shows the uploads")
+		return hinted(exit.Usage, c.app.Sprintf("give --as-of a later time; %v shows the uploads", remedy.Command{"recover", "--offsite", "ADDRESS", "--list"}))
 	case errors.Is(err, offline.ErrNoVault):
 		return exit.WithHint(fmt.Errorf("%s has no copy of the vault", PlaceOf(c.Address)), exit.NoVault,
 			"check the address against the kit; after a move, try both kits, since the new vault may not have reached this copy")

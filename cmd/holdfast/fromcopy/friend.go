@@ -112,13 +112,15 @@ type FriendKey struct {
 	Words seal.Entropy
 }
 
-const hintReadLine = "give the vault's kit; or ask the friend for the line of holdfast offsite keep --read-line, and give that in place of the address"
+func hintReadLine() remedy.Remedy {
+	return remedy.Stepf("give the vault's kit; or ask the friend for the line of %v, and give that in place of the address", remedy.Command{"offsite", "keep", "--read-line"})
+}
 
 // Read takes a read-only line, or else the kit, or else the write key that this machine keeps.
 func (k FriendKey) Read(a *cli.App, at remote.Address) (key remote.Credentials, err error) {
 	if k.File != "" {
 		if err := k.readFile(a, at); err != nil {
-			return key, exit.WithHint(err, exit.Usage, hintReadLine)
+			return key, exit.WithRemedy(err, exit.Usage, hintReadLine())
 		}
 	}
 	switch {
@@ -128,7 +130,7 @@ func (k FriendKey) Read(a *cli.App, at remote.Address) (key remote.Credentials, 
 		return remote.FriendCredentials(k.Words.OwnerKey()), nil
 	}
 	if key = keptKey(at); !key.IsComplete() {
-		return key, exit.WithHint(errors.New("nothing that was given may read at the friend"), exit.Usage, hintReadLine)
+		return key, exit.WithRemedy(errors.New("nothing that was given may read at the friend"), exit.Usage, hintReadLine())
 	}
 	return key, nil
 }
@@ -161,9 +163,11 @@ func ExplainReading(err error, at remote.Address) error {
 			remedy.Remedy{Text: "if the connection keeps breaking after a theft of the kit, give that of his holdfast offsite keep --read-line; " +
 				"or give the folder on his disk, carried over"})
 	case errors.Is(err, remote.ErrRefused):
-		return exit.WithHint(err, exit.NoRight, hintReadLine+"; after a move, the kit must be that of a vault which has reached him, so try the old kit too")
+		return exit.WithRemedy(err, exit.NoRight, remedy.Stepf("%v; after a move, the kit must be that of a vault which has reached him, so try the old kit too", hintReadLine()))
 	case errors.Is(err, remote.ErrNoBucket), errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
-		return exit.WithHint(err, exit.Config, "ask the friend what holdfast offsite keep shows; if the copy is gone, use another one")
+		return exit.WithRemedy(err, exit.Config,
+			remedy.Stepf("ask the friend what %v shows", remedy.Command{"offsite", "keep"}),
+			remedy.Stepf("use another one").When("if the copy is gone"))
 	case errors.Is(err, remote.ErrClock):
 		return exit.WithRemedy(err, exit.Clock, health.NextForFriendClock())
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/gateway"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/vault/local"
 	"holdfast/vault/replica/lookup"
 )
@@ -39,7 +40,7 @@ func Config(a *cli.App) (gateway.Config, error) {
 	}
 	a.Hints.About(h, name, p.Vault)
 	c.Home, c.Name = h, name
-	for _, cause := range causes("") {
+	for _, cause := range causes(nil) {
 		c.Errors = append(c.Errors, cause.err)
 	}
 	for _, cause := range exit.Causes() {
@@ -84,16 +85,17 @@ func WithBelow(ctx context.Context, a *cli.App, writes bool, p changes.Place, us
 	}
 	client, err := gateway.Connect(ctx, c)
 	if err != nil {
-		return explain(err, hintWriterForCommand)
+		return explain(err, hintWriterForCommand())
 	}
 	err = use(client)
 	WarnUncommitted(a, client.Close(ctx))
-	return explain(err, hintWriterForCommand)
+	return explain(err, hintWriterForCommand())
 }
 
 // WarnUncommitted tells of a store that has not closed well.
 func WarnUncommitted(a *cli.App, closing error) {
 	if closing != nil {
-		a.Warn("the last writes are stored but not committed, so they are not audited or repaired yet; the next start of holdfast serve s3 commits them (%v)", closing)
+		a.Warn("the last writes are stored but not committed, so they are not audited or repaired yet; the next start of %v commits them (%v)",
+			remedy.Command{"serve", "s3"}, closing)
 	}
 }

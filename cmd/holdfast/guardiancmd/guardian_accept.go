@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/p2p/mailrpc"
@@ -18,7 +19,9 @@ import (
 	"holdfast/vault/guardian"
 )
 
-const askOwnerAgain = "call the owner, who makes a new one with holdfast guardian invite NAME --again"
+func askOwnerAgain() remedy.Remedy {
+	return remedy.Stepf("call the owner, who makes a new one with %v", remedy.Command{"guardian", "invite", "NAME", "--again"})
+}
 
 func guardianAccept(a *cli.App) *cobra.Command {
 	var file, address string
@@ -38,14 +41,14 @@ func guardianAccept(a *cli.App) *cobra.Command {
 			}
 			e, err := readLine(c.Context(), a, args)
 			if err != nil {
-				return guarding.Explain(err, askOwnerAgain)
+				return guarding.Explain(err, askOwnerAgain())
 			}
 			got, err := m.Accept(c.Context(), e, file)
 			if errors.Is(err, guardian.ErrManyKeys) {
 				return exit.Usagef("--key is needed: %w", err)
 			}
 			if err != nil {
-				return guarding.Explain(err, askOwnerAgain)
+				return guarding.Explain(err, askOwnerAgain())
 			}
 			printAccepted(a, got)
 			return noteMailOf(a, got.KeyFile, address)
@@ -75,5 +78,5 @@ func printAccepted(a *cli.App, got invite.Accepted) {
 	a.Say("you have accepted as %s%s; call the owner, and read out these words:", visible.Name(got.Name), prose.Mark(got.Vault != "", ", for the vault "+visible.Name(got.Vault)))
 	a.Printf("%s\n", got.Words)
 	a.Say("your key is %s; keep it secret, and keep a copy elsewhere", got.KeyFile)
-	a.Say("when the owner has added you, run: holdfast guardian requests")
+	a.Say("when the owner has added you, run: %v", remedy.Command{"guardian", "requests"})
 }

@@ -12,12 +12,15 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault/guardian"
 )
 
-const assistAgain = "make a new line with holdfast guardian assist --again"
+func assistAgain() remedy.Remedy {
+	return remedy.Stepf("make a new line with %v", remedy.Command{"guardian", "assist", "--again"})
+}
 
 type assistFlags struct {
 	key, words string
@@ -44,12 +47,12 @@ func guardianAssist(a *cli.App) *cobra.Command {
 			}
 			g, err := access.Guarded(a.VaultRef())
 			if errors.Is(err, guardian.ErrNotGuarded) {
-				return exit.WithHint(err, exit.NoVault, "let this machine note the vault first: holdfast guardian confirm --key FILE")
+				return exit.WithRemedy(err, exit.NoVault, remedy.Stepf("let this machine note the vault first: %v", remedy.Command{"guardian", "confirm", "--key", "FILE"}))
 			}
 			if err != nil {
 				return err
 			}
-			return guarding.Explain(assist(c.Context(), a, m, g, f), assistAgain)
+			return guarding.Explain(assist(c.Context(), a, m, g, f), assistAgain())
 		},
 	}
 	fl := c.Flags()
@@ -113,11 +116,11 @@ func printAssistance(a *cli.App, s invite.Assistance) {
 	switch s.State {
 	case invite.Verified:
 		a.Printf("sent: your share of the vault %s went to the person whose words you confirmed\n", visible.Name(s.Vault))
-		a.Say("to help with another recovery, %s", assistAgain)
+		a.Say("to help with another recovery, %v", assistAgain())
 		return
 	case invite.Waiting:
 		a.Printf("%s\n", s.Line)
-		a.Say("send this line to the person who recovers, who has until %s to run: holdfast recover --guardian LINE", typed.FormatTime(s.Expires))
+		a.Say("send this line to the person who recovers, who has until %s to run: %v", typed.FormatTime(s.Expires), remedy.Command{"recover", "--guardian", "LINE"})
 	case invite.Contested:
 		a.Warn("the line has %d different answers, so another person has read it too; none is taken by default", len(s.Answers))
 	default:
@@ -125,7 +128,7 @@ func printAssistance(a *cli.App, s invite.Assistance) {
 	}
 	a.Warn("%s", danger)
 	if !guarding.Asks(a) {
-		a.Say("to send your share, give the ten words that they read out: holdfast guardian assist --words WORDS")
+		a.Say("to send your share, give the ten words that they read out: %v", remedy.Command{"guardian", "assist", "--words", "WORDS"})
 	} else if s.State == invite.Waiting {
 		a.Say("waiting for the answer; you can press Ctrl-C, and run this command again later")
 	}

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -83,7 +84,7 @@ func confirmShare(ctx context.Context, a *cli.App, f access.PlaceFlags, name str
 	a.Printf("confirmed: share %d of %d is right; %d of %d members have your confirmation\n", share.Index, share.Of, kept, len(ch.Members))
 	if err == nil && cli.Terminal(a.Err) { // a yearly timer stays silent
 		access.HintsForVisit(a, lookup.Lookup{Vault: ch.ID()}, f)
-		a.Say("you guard the vault %s on this machine; to see what waits: holdfast guardian requests", visible.Name(guarded.Name))
+		a.Say("you guard the vault %s on this machine; to see what waits: %v", visible.Name(guarded.Name), remedy.Command{"guardian", "requests"})
 	}
 	return nil
 }
@@ -141,7 +142,7 @@ func PrintGuardianList(a *cli.App, ch ledger.Charter, all []requests.Confirmed, 
 		a.Printf("  guardian %-16s %s   %s\n", visible.Name(g.Name), g.Key.String(), prose.Mark(len(ch.Secret) > 0, word))
 	}
 	if len(ch.Secret) > 0 {
-		a.Printf("%s\n", guarding.SharesLine(ch, all))
+		a.Printf("%v\n", guarding.SharesLine(ch, all))
 	}
 	guarding.PrintTold(a, told)
 }

@@ -3,7 +3,6 @@ package guardiancmd
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +10,7 @@ import (
 	"holdfast/app/invite"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/guarding"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 )
@@ -64,12 +64,12 @@ func printInvited(a *cli.App, i invite.Invitation) {
 		a.Emit(guarding.InvitationMessageOf(i))
 	case i.State == invite.Waiting:
 		a.Printf("%s\n", i.Line)
-		a.Say("send this line to %s, who has until %s to run: holdfast guardian accept CODE", i.Name, typed.FormatTime(i.Expires))
-		a.Say("then call them, and run: holdfast guardian verify %s", shell.Quote(i.Name))
+		a.Say("send this line to %s, who has until %s to run: %v", i.Name, typed.FormatTime(i.Expires), remedy.Command{"guardian", "accept", "CODE"})
+		a.Say("then call them, and run: %v", remedy.Command{"guardian", "verify", i.Name})
 	default:
-		a.PrintHint("%s", guarding.Standing(i))
-		a.Say("this invitation is used; if need be, %s", guarding.InviteAgain(i.Name))
-		a.Say("if %s is a guardian and has lost the key: %s", i.Name, guarding.ReplaceCommand(i.Name))
+		a.Printf("%v\n", guarding.Standing(i))
+		a.Say("this invitation is used; if need be, %v", guarding.InviteAgain(i.Name))
+		a.Say("if %s is a guardian and has lost the key: %v", i.Name, guarding.ReplaceCommand(i.Name))
 	}
 }
 
@@ -91,11 +91,11 @@ func guardianInvitations(a *cli.App) *cobra.Command {
 				if a.JSON {
 					a.Emit(guarding.InvitationMessageOf(i))
 				} else {
-					a.PrintHint("%s", guarding.Standing(i))
+					a.Printf("%v\n", guarding.Standing(i))
 				}
 			}
 			if len(all) == 0 && failed == nil {
-				a.Say("this machine has invited no guardian; to do so: holdfast guardian invite NAME")
+				a.Say("this machine has invited no guardian; to do so: %v", remedy.Command{"guardian", "invite", "NAME"})
 			}
 			return guarding.Explain(failed, guarding.InviteAgain("NAME"))
 		},
@@ -122,8 +122,8 @@ func guardianVerify(a *cli.App) *cobra.Command {
 			case a.JSON:
 				a.Emit(guarding.InvitationMessageOf(i))
 			default:
-				a.Printf("%s\n", guarding.Standing(i))
-				a.Say("%s", afterVerify(c.Context(), a, i))
+				a.Printf("%v\n", guarding.Standing(i))
+				a.Say("%v", afterVerify(c.Context(), a, i))
 			}
 			return nil
 		},
@@ -133,21 +133,21 @@ func guardianVerify(a *cli.App) *cobra.Command {
 }
 
 // afterVerify says how a verified person becomes a guardian of this machine's vault.
-func afterVerify(ctx context.Context, a *cli.App, i invite.Invitation) string {
-	add := "holdfast vault change --add-guardian " + shell.Quote(i.Name) + " --phrase-file KIT"
+func afterVerify(ctx context.Context, a *cli.App, i invite.Invitation) remedy.Remedy {
+	add := remedy.Command{"vault", "change", "--add-guardian", i.Name, "--phrase-file", "KIT"}.Step()
 	s, err := a.Open(ctx)
 	if err != nil { // there is no vault yet, or there are several
-		return "name them with --guardian " + shell.Quote(i.Name) + " in holdfast setup PATH; or, if the vault exists: " + add
+		return remedy.Stepf("name them with --guardian %s in %v; or, if the vault exists: %v", shell.Quote(i.Name), remedy.Command{"setup", "PATH"}, add)
 	}
 	defer s.Close()
 	switch _, serves := s.Replica.Charter().Guardian(i.Key); {
 	case serves:
-		return "the vault has this key already, so there is nothing to change"
+		return remedy.Stepf("the vault has this key already, so there is nothing to change")
 	case guardians.Named(s.Replica.Charter(), i.Name):
-		return "to request that this key replaces the old one: " + guarding.ReplaceCommand(i.Name)
+		return remedy.Stepf("to request that this key replaces the old one: %v", guarding.ReplaceCommand(i.Name))
 	case len(s.Replica.Charter().Guardians) == 0:
-		return "a vault needs two guardians or more; when all are verified, name them in one command: " +
-			strings.Replace(add, " --phrase", " --add-guardian NAME --phrase", 1)
+		return remedy.Stepf("a vault needs two guardians or more; when all are verified, name them in one command: %v",
+			remedy.Command{"vault", "change", "--add-guardian", i.Name, "--add-guardian", "NAME", "--phrase-file", "KIT"})
 	}
-	return "next: " + add + "; to take another guardian's place, use --replace-guardian OLD=" + shell.Quote(i.Name) + " instead"
+	return remedy.Stepf("next: %v; to take another guardian's place, use --replace-guardian OLD=%s instead", add, shell.Quote(i.Name))
 }

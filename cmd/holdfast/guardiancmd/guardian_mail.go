@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/language"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/mailer"
@@ -79,8 +80,8 @@ func (w *mailWish) run(ctx context.Context, a *cli.App) error {
 	err := access.EachGuarded(a, w.place, func(name string) error { return w.inVault(ctx, a, name) })
 	for _, code := range w.order.Codes {
 		if err == nil && !slices.Contains(w.accepted, code) {
-			return exit.WithHint(fmt.Errorf("no operator has accepted the code %s", code), exit.Failed,
-				"compare it with the mail; a code is valid for 14 days, and holdfast guardian mail --again asks for new mail")
+			return exit.WithRemedy(fmt.Errorf("no operator has accepted the code %s", code), exit.Failed,
+				remedy.Stepf("compare it with the mail; a code is valid for 14 days, and %v asks for new mail", remedy.Command{"guardian", "mail", "--again"}))
 		}
 	}
 	return err
@@ -112,7 +113,7 @@ func noteMailOf(a *cli.App, keyFile, address string) error {
 		_, err = noteMail(key, address, "")
 	}
 	if err == nil && !a.JSON {
-		a.Say("once the vault names you, run holdfast guardian mail: its operators then send their codes to %s", address)
+		a.Say("once the vault names you, run %v: its operators then send their codes to %s", remedy.Command{"guardian", "mail"}, address)
 	}
 	return err
 }
@@ -135,9 +136,9 @@ func (w *mailWish) note(store guardian.Store, key guardian.Key) (mailrpc.Address
 	old, err := store.Mail(key)
 	switch {
 	case err != nil:
-		return old, exit.WithHint(err, exit.Failed, "give your address again: holdfast guardian mail ADDRESS")
+		return old, exit.WithRemedy(err, exit.Failed, remedy.Stepf("give your address again: %v", remedy.Command{"guardian", "mail", "ADDRESS"}))
 	case old.To == "" && (len(w.order.Codes) > 0 || w.order.Again || w.language != ""):
-		return old, exit.WithHint(errors.New("this machine has no mail address of yours"), exit.Usage, "give it first: holdfast guardian mail ADDRESS")
+		return old, exit.WithRemedy(errors.New("this machine has no mail address of yours"), exit.Usage, remedy.Stepf("give it first: %v", remedy.Command{"guardian", "mail", "ADDRESS"}))
 	case w.language != "":
 		return noteMail(key, old.To, w.language)
 	}
@@ -254,7 +255,7 @@ func printMail(a *cli.App, vault, name string, s visit.MailState) {
 	about, on := prose.Mark(name != "", name+": "), s.Names(mailrpc.StateOn)
 	switch {
 	case s.Address.Number == 0:
-		a.PrintHint("%sthis machine has no mail address of yours; to give one: holdfast guardian mail ADDRESS", about)
+		a.Printf("%sthis machine has no mail address of yours; to give one: %v\n", about, remedy.Command{"guardian", "mail", "ADDRESS"})
 	case s.Address.To == "":
 		a.Printf("%syour address is removed\n", about)
 	case vault == "":
@@ -268,20 +269,20 @@ func printMail(a *cli.App, vault, name string, s visit.MailState) {
 		a.Printf("  mail from %s still goes to your earlier address, until you enter the codes\n", prose.Plural(n, "operator"))
 	}
 	if len(s.Members) > 0 && s.Address.To != "" && len(s.Names(mailrpc.StateOff)) == len(s.Members) {
-		a.Printf("  no operator of this vault writes to guardians, so tell the owner; %s\n", guarding.AllowMail)
-		a.Printf("  until then, look for yourself every week: holdfast guardian requests\n")
+		a.Printf("  no operator of this vault writes to guardians, so tell the owner; %v\n", guarding.AllowMail())
+		a.Printf("  until then, look for yourself every week: %v\n", remedy.Command{"guardian", "requests"})
 	}
 	for _, line := range []struct {
 		state mailrpc.State
 		text  string
 	}{
-		{mailrpc.StateCode, "a code comes from each of %s; enter them with: holdfast guardian mail --code CODE"},
-		{mailrpc.StateLimited, "a limit keeps %s from writing now; try again tomorrow: holdfast guardian mail"},
+		{mailrpc.StateCode, a.Sprintf("a code comes from each of %%s; enter them with: %v", remedy.Command{"guardian", "mail", "--code", "CODE"})},
+		{mailrpc.StateLimited, a.Sprintf("a limit keeps %%s from writing now; try again tomorrow: %v", remedy.Command{"guardian", "mail"})},
 		{mailrpc.StateFailing, "the mail server of %s has not accepted the mail; check the address, or tell the operator"},
 		{mailrpc.StateSilent, "%s could not be asked; your next command tries again"},
 	} {
 		if names := s.Names(line.state); len(names) > 0 {
-			a.PrintHint("  %s", fmt.Sprintf(line.text, strings.Join(names, ", ")))
+			a.Printf("  %s\n", fmt.Sprintf(line.text, strings.Join(names, ", ")))
 		}
 	}
 }
@@ -289,10 +290,10 @@ func printMail(a *cli.App, vault, name string, s visit.MailState) {
 // remindOfCodes names the members that wait for their code, such as a new one, and warns if too few would write.
 func remindOfCodes(a *cli.App, v *visit.Visit) {
 	if s := v.MailState(); len(s.Names(mailrpc.StateCode)) > 0 {
-		a.Say("to be told of requests by %s, enter the code that each has mailed to %s: holdfast guardian mail --code CODE",
-			strings.Join(s.Names(mailrpc.StateCode), ", "), s.Address.To)
+		a.Say("to be told of requests by %s, enter the code that each has mailed to %s: %v",
+			strings.Join(s.Names(mailrpc.StateCode), ", "), s.Address.To, remedy.Command{"guardian", "mail", "--code", "CODE"})
 	}
 	if s := v.MailState(); v.Charter().Follows() && s.Address.To != "" && s.Writing() < 2 {
-		a.Warn("fewer than two operators would mail you about a request, and this vault's operators change by themselves; see: holdfast guardian mail")
+		a.Warn("fewer than two operators would mail you about a request, and this vault's operators change by themselves; see: %v", remedy.Command{"guardian", "mail"})
 	}
 }

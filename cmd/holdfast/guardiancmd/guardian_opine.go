@@ -46,7 +46,7 @@ func guardianRequests(a *cli.App) *cobra.Command {
 				}
 				tellMargin(a, name, v.Charter(), v.Margin(c.Context()))
 				for _, n := range health.NoticesOf(v.Evictions(c.Context())) {
-					a.Warn("%s%s", prose.Mark(name != "", visible.Name(name)+": "), n.Line(v.Charter()))
+					a.Warn("%s%v", prose.Mark(name != "", visible.Name(name)+": "), n.Line(v.Charter()))
 				}
 				return nil
 			})

@@ -67,7 +67,7 @@ func TestGuardianCauses(t *testing.T) {
 		fmt.Errorf("%w: %w", guardian.ErrEnvelope, guardian.ErrForeign): 23, guardian.ErrKeyMode: 65, guardian.ErrPublicFile: 65,
 		guardian.ErrThreshold: 64, guardian.ErrTwice: 64, guardian.ErrName: 64,
 	} {
-		if e := exit.Explain(fmt.Errorf("recover: %w", err)); e.Exit.Code != code || e.Hint == exit.HintNothing {
+		if e := exit.Explain(fmt.Errorf("recover: %w", err)); e.Exit.Code != code || e.Hint.String() == exit.HintNothing {
 			t.Errorf("%v: exit %d, hint %q", err, e.Exit.Code, e.Hint)
 		}
 	}

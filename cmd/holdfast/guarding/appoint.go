@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 )
@@ -40,7 +41,7 @@ func guardianOf(ref string) (guardian.Public, error) {
 	}
 	p, err := guardian.ReadPublic(ref)
 	if errors.Is(err, fs.ErrNotExist) && !IsPath(ref) {
-		return p, exit.WithHint(err, exit.Usage, "give a .pub file, or a name that holdfast guardian invitations lists")
+		return p, exit.WithRemedy(err, exit.Usage, remedy.Stepf("give a .pub file, or a name that %v lists", remedy.Command{"guardian", "invitations"}))
 	}
 	return p, err
 }
@@ -84,17 +85,17 @@ func Appointed(ctx context.Context, a *cli.App, vault string, people []guardian.
 
 // WarnUntold says that a vault could not be announced to an invited guardian.
 func WarnUntold(a *cli.App, why error) {
-	a.Warn("not every invited guardian can find the vault yet: %v; holdfast guardian invitations tries again", why)
+	a.Warn("not every invited guardian can find the vault yet: %v; %v tries again", why, remedy.Command{"guardian", "invitations"})
 }
 
 // AskToConfirm says how the guardians of a new vault confirm. Untold is what Appointed has returned.
 func AskToConfirm(a *cli.App, vault ident.CID, guardians int, untold []string) {
 	who := "each guardian"
 	if len(untold) < guardians {
-		a.Say("ask each invited guardian to run this once, which finds the vault and confirms their share: holdfast guardian confirm")
+		a.Say("ask each invited guardian to run this once, which finds the vault and confirms their share: %v", remedy.Command{"guardian", "confirm"})
 		who = strings.Join(untold, ", ")
 	}
 	if len(untold) > 0 {
-		a.Say("ask %s to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", who, vault)
+		a.Say("ask %s to confirm their share now: %v", who, remedy.Command{"guardian", "confirm", "--key", "FILE", "--vault", vault.String(), "--bootstrap", "ADDR"})
 	}
 }

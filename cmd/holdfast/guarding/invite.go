@@ -3,24 +3,23 @@ package guarding
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"holdfast/app/invite"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/store/seats"
 )
 
-func InviteAgain(name string) string {
-	return "make a new line with holdfast guardian invite " + shell.Quote(name) + " --again"
+func InviteAgain(name string) remedy.Remedy {
+	return remedy.Stepf("make a new line with %v", remedy.Command{"guardian", "invite", name, "--again"})
 }
 
 // ReplaceCommand is the one command for a guardian who has lost her key.
-func ReplaceCommand(name string) string {
-	return "holdfast vault change --replace-guardian " + shell.Quote(name) + " --phrase-file KIT"
+func ReplaceCommand(name string) remedy.Remedy {
+	return remedy.Command{"vault", "change", "--replace-guardian", name, "--phrase-file", "KIT"}.Step()
 }
 
 // PrintLine prints the line of an invitation, or its message.
@@ -46,29 +45,29 @@ func Invite(ctx context.Context, a *cli.App, m invite.Machine, t invite.Terms) (
 func warnOfClosedStore(a *cli.App, name string) {
 	h, _ := cli.Home() // without one there is no store
 	if l, err := seats.Load(h.Dir); err == nil && l.Listen == "" {
-		a.Warn("the store listens only on this machine, so this line works nowhere else; open the store with holdfast network invite NAME --merchant, and %s",
-			InviteAgain(name))
+		a.Warn("the store listens only on this machine, so this line works nowhere else; open the store with %v, and %v",
+			remedy.Command{"network", "invite", "NAME", "--merchant"}, InviteAgain(name))
 	}
 }
 
 // Standing says in one line what has become of an invitation, and what is next.
-func Standing(i invite.Invitation) string {
-	name, arg := visible.Name(i.Name), shell.Quote(i.Name)
+func Standing(i invite.Invitation) remedy.Remedy {
+	name := visible.Name(i.Name)
 	switch {
 	case i.State == invite.Verified && len(i.Answers) > 1:
-		return name + " is verified; another key has answered the line too, and is not used"
+		return remedy.Stepf("%s is verified; another key has answered the line too, and is not used", name)
 	case i.State == invite.Verified:
-		return name + " is verified"
+		return remedy.Stepf("%s is verified", name)
 	case i.Err != nil:
-		return name + " may have answered; the nodes could not be asked"
+		return remedy.Stepf("%s may have answered; the nodes could not be asked", name)
 	case i.State == invite.Answered:
-		return name + " has accepted; call them, and run: holdfast guardian verify " + arg
+		return remedy.Stepf("%s has accepted; call them, and run: %v", name, remedy.Command{"guardian", "verify", i.Name})
 	case i.State == invite.Contested:
-		return fmt.Sprintf("%s: %d DIFFERENT KEYS have answered, and none is taken; call them, and run: holdfast guardian verify %s", name, len(i.Answers), arg)
+		return remedy.Stepf("%s: %d DIFFERENT KEYS have answered, and none is taken; call them, and run: %v", name, len(i.Answers), remedy.Command{"guardian", "verify", i.Name})
 	case i.State == invite.Expired:
-		return name + " did not answer in time; to make a new line: holdfast guardian invite " + arg
+		return remedy.Stepf("%s did not answer in time; to make a new line: %v", name, remedy.Command{"guardian", "invite", i.Name})
 	}
-	return name + " has not answered yet; the line lasts until " + typed.FormatTime(i.Expires)
+	return remedy.Stepf("%s has not answered yet; the line lasts until %s", name, typed.FormatTime(i.Expires))
 }
 
 // Verify takes the key that has some words. Without words it asks on the terminal.
@@ -80,7 +79,8 @@ func Verify(ctx context.Context, a *cli.App, m invite.Machine, name string, word
 		case err != nil:
 			return i, Explain(err, InviteAgain(name))
 		case len(i.Answers) == 0:
-			return i, exit.WithHint(cli.Waiting{Err: errors.New(Standing(i))}, exit.Forbidden, "the guardian runs holdfast guardian accept CODE; then run this command again")
+			return i, exit.WithRemedy(cli.Waiting{Err: errors.New(a.Sprintf("%v", Standing(i)))}, exit.Forbidden, remedy.Stepf("the guardian runs %v; then run this command again",
+				remedy.Command{"guardian", "accept", "CODE"}))
 		case !Asks(a):
 			return i, exit.Usagef("--words is needed without a terminal: the ten words that %s reads out", name)
 		}

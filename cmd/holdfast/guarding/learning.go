@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -34,7 +35,7 @@ func Learning(a *cli.App, c *cobra.Command, all bool) *cobra.Command {
 		}
 		for _, l := range learned {
 			if sayLearned(a, l); l.Further > 0 && !all {
-				a.Say("its owner asks you to guard %s; to decide: holdfast guardian confirm", prose.Plural(l.Further, "more vault"))
+				a.Say("its owner asks you to guard %s; to decide: %v", prose.Plural(l.Further, "more vault"), remedy.Command{"guardian", "confirm"})
 			}
 		}
 		if all {
@@ -71,7 +72,7 @@ func offerFurther(ctx context.Context, a *cli.App, m invite.Machine) error {
 		case ref != "":
 			continue
 		case !Asks(a):
-			a.Warn("%s; to agree: holdfast guardian confirm --vault %s", asks, v.Vault)
+			a.Warn("%s; to agree: %v", asks, remedy.Command{"guardian", "confirm", "--vault", v.Vault.String()})
 			continue
 		default:
 			a.Say("%s (%s); its operators would get your mail address", asks, v.Vault)

@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/network/invitation"
 	"holdfast/p2p/network/mailbox"
 )
@@ -21,56 +22,58 @@ func Machine(a *cli.App) (invite.Machine, error) {
 }
 
 // Explain adds the exit code and the hint to an error about a line. NewLine says how to get another one.
-func Explain(err error, newLine string) error {
+func Explain(err error, newLine remedy.Remedy) error {
 	if kind := (invitation.KindError{}); errors.As(err, &kind) {
-		return exit.WithHint(err, exit.Usage, commandFor(kind.Got))
+		return exit.WithRemedy(err, exit.Usage, commandFor(kind.Got))
 	}
 	for _, c := range []struct {
 		err  error
 		kind exit.Kind
-		hint string
+		hint remedy.Remedy
 	}{
-		{invitation.ErrNone, exit.Usage, "give the line that was sent to you, or a file that holds it"},
-		{invitation.ErrMistyped, exit.Usage, "if the line was wrapped, put all of it in quotes, or save the message as a file and name that file"},
-		{invitation.ErrSeveral, exit.Usage, "copy only one line"},
-		{invitation.ErrVersion, exit.Config, "install the version of holdfast that the sender runs, and use the same line"},
-		{invitation.ErrUsed, exit.NoRight, "another person may have read the line; " + newLine},
-		{invite.ErrRecovered, exit.Usage, "to get the files, run holdfast restore latest --target DIR; if the vault is no longer here, " + newLine},
+		{invitation.ErrNone, exit.Usage, remedy.Stepf("give the line that was sent to you, or a file that holds it")},
+		{invitation.ErrMistyped, exit.Usage, remedy.Stepf("if the line was wrapped, put all of it in quotes, or save the message as a file and name that file")},
+		{invitation.ErrSeveral, exit.Usage, remedy.Stepf("copy only one line")},
+		{invitation.ErrVersion, exit.Config, remedy.Stepf("install the version of holdfast that the sender runs, and use the same line")},
+		{invitation.ErrUsed, exit.NoRight, remedy.Stepf("another person may have read the line; %v", newLine)},
+		{invite.ErrRecovered, exit.Usage, remedy.Stepf("to get the files, run %v; if the vault is no longer here, %v", remedy.Command{"restore", "latest", "--target", "DIR"}, newLine)},
 		{mailbox.ErrSlotFull, exit.NoRight, newLine},
 		{invitation.ErrExpired, exit.NoRight, newLine},
 		{invite.ErrUnknown, exit.NoRight, newLine},
 		{invite.ErrWithdrawn, exit.NoRight, newLine},
-		{invite.ErrWords, exit.NoRight, "have the words read out again; if they still differ, another person has answered: " + newLine},
-		{invite.ErrNoAnswer, exit.Forbidden, "run the same command again when the other person has used the line"},
-		{invite.ErrNotInvited, exit.Usage, "holdfast guardian invitations lists the names"},
-		{invite.ErrUnverified, exit.Usage, "when the guardian has accepted, call them and run holdfast guardian verify NAME"},
-		{invite.ErrUnnoted, exit.Usage, "invite that guardian again with holdfast guardian invite NAME, which keeps their key; or give every guardian's .pub file with --guardian"},
-		{invite.ErrNoNetwork, exit.Usage, "add --bootstrap ADDR, or join a network first"},
-		{invite.ErrDamaged, exit.Config, "remove that file; then " + newLine},
-		{mailbox.ErrOld, exit.Network, "ask the operators to upgrade holdfast; until then, use files: holdfast guardian init --key FILE, or holdfast guardian share show"},
-		{mailbox.ErrLife, exit.Clock, "correct this machine's clock, and run the same command again"},
-		{mailbox.ErrFull, exit.Full, "try again from another internet connection, or ask an operator to empty the node's folder mailbox"},
-		{mailbox.ErrStorage, exit.Full, "ask the operators to free space, and run the same command again"},
+		{invite.ErrWords, exit.NoRight, remedy.Stepf("have the words read out again; if they still differ, another person has answered: %v", newLine)},
+		{invite.ErrNoAnswer, exit.Forbidden, remedy.Stepf("run the same command again when the other person has used the line")},
+		{invite.ErrNotInvited, exit.Usage, remedy.Stepf("%v lists the names", remedy.Command{"guardian", "invitations"})},
+		{invite.ErrUnverified, exit.Usage, remedy.Stepf("when the guardian has accepted, call them and run %v", remedy.Command{"guardian", "verify", "NAME"})},
+		{invite.ErrUnnoted, exit.Usage, remedy.Stepf("invite that guardian again with %v, which keeps their key; or give every guardian's .pub file with --guardian",
+			remedy.Command{"guardian", "invite", "NAME"})},
+		{invite.ErrNoNetwork, exit.Usage, remedy.Stepf("add --bootstrap ADDR, or join a network first")},
+		{invite.ErrDamaged, exit.Config, remedy.Stepf("remove that file; then %v", newLine)},
+		{mailbox.ErrOld, exit.Network, remedy.Stepf("ask the operators to upgrade holdfast; until then, use files: %v, or %v",
+			remedy.Command{"guardian", "init", "--key", "FILE"}, remedy.Command{"guardian", "share", "show"})},
+		{mailbox.ErrLife, exit.Clock, remedy.Stepf("correct this machine's clock, and run the same command again")},
+		{mailbox.ErrFull, exit.Full, remedy.Stepf("try again from another internet connection, or ask an operator to empty the node's folder mailbox")},
+		{mailbox.ErrStorage, exit.Full, remedy.Stepf("ask the operators to free space, and run the same command again")},
 	} {
 		if errors.Is(err, c.err) {
-			return exit.WithHint(err, c.kind, c.hint)
+			return exit.WithRemedy(err, c.kind, c.hint)
 		}
 	}
 	return exit.Unreadable(err)
 }
 
-func commandFor(kind invitation.Kind) string {
+func commandFor(kind invitation.Kind) remedy.Remedy {
 	switch kind {
 	case invitation.Guardian:
-		return "to become a guardian, run holdfast guardian accept CODE"
+		return remedy.Stepf("to become a guardian, run %v", remedy.Command{"guardian", "accept", "CODE"})
 	case invitation.Recovery:
-		return "on the machine that is to get the data, run holdfast recover --guardian LINE"
+		return remedy.Stepf("on the machine that is to get the data, run %v", remedy.Command{"recover", "--guardian", "LINE"})
 	case invitation.Operator, invitation.Merchant:
-		return "to join that network, run holdfast network join CODE"
+		return remedy.Stepf("to join that network, run %v", remedy.Command{"network", "join", "CODE"})
 	case invitation.Address:
-		return "run holdfast network mend LINE; for a recovery, give the line with --bootstrap"
+		return remedy.Stepf("run %v; for a recovery, give the line with --bootstrap", remedy.Command{"network", "mend", "LINE"})
 	}
-	return "install the version of holdfast that the sender runs"
+	return remedy.Stepf("install the version of holdfast that the sender runs")
 }
 
 // Asks reports whether a person can be asked, and kept waiting.

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/status"
@@ -23,7 +24,7 @@ func PrintShares(a *cli.App, ch ledger.Charter, st status.Status) {
 		a.Printf("shares: the guardians' confirmations could not be fetched: %s\n", health.Reason(st.GuardiansErr))
 		return
 	}
-	a.Printf("%s\n", SharesLine(ch, st.Guardians))
+	a.Printf("%v\n", SharesLine(ch, st.Guardians))
 	for _, g := range st.Guardians {
 		if !g.Time.IsZero() {
 			a.Printf("  %s %s\n", g.Name, ConfirmedText(g, st.Asked))
@@ -47,17 +48,17 @@ func ConfirmedText(g requests.Confirmed, now time.Time) string {
 
 // SharesLine says in one line how many guardians have confirmed their shares, and names
 // those who have not.
-func SharesLine(ch ledger.Charter, all []requests.Confirmed) string {
+func SharesLine(ch ledger.Charter, all []requests.Confirmed) remedy.Remedy {
 	silent := unconfirmed(all)
 	text := fmt.Sprintf("shares: %d of %s confirmed", len(all)-len(silent), prose.Plural(len(all), "guardian"))
 	if len(silent) == 0 {
-		return text
+		return remedy.Remedy{Text: text}
 	}
 	text += fmt.Sprintf("; not yet: %s", strings.Join(silent, ", "))
 	if have := len(all) - len(silent); have < int(ch.Threshold) {
 		text += fmt.Sprintf("; recovery is unverified until %d have confirmed", ch.Threshold)
 	}
-	return text + "; next, each of them runs: holdfast guardian confirm --key FILE"
+	return remedy.Stepf("%s; next, each of them runs: %v", text, remedy.Command{"guardian", "confirm", "--key", "FILE"})
 }
 
 // unconfirmed names those who have not confirmed the shares of today.

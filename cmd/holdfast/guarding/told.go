@@ -5,10 +5,13 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/deletion/requests"
 )
 
-const AllowMail = "an operator turns it on with holdfast node mail ADDRESS --smtp HOST:PORT"
+func AllowMail() remedy.Remedy {
+	return remedy.Stepf("an operator turns it on with %v", remedy.Command{"node", "mail", "ADDRESS", "--smtp", "HOST:PORT"})
+}
 
 // PrintTold says which guardians would hear of a request by mail, and from how many operators.
 func PrintTold(a *cli.App, t requests.Told) {
@@ -19,9 +22,9 @@ func PrintTold(a *cli.App, t requests.Told) {
 	case len(untold) == 0:
 		a.Printf("mail: every guardian would be told of a request\n")
 	case t.Offering == 0:
-		a.Printf("mail: no operator would tell %s of a request; %s\n", names, AllowMail)
+		a.Printf("mail: no operator would tell %s of a request; %v\n", names, AllowMail())
 	default:
-		a.Printf("mail: no operator would tell %s of a request; next, each of them runs: holdfast guardian mail ADDRESS\n", names)
+		a.Printf("mail: no operator would tell %s of a request; next, each of them runs: %v\n", names, remedy.Command{"guardian", "mail", "ADDRESS"})
 	}
 	for _, g := range t.Guardians {
 		if n := len(g.Operators); n > 0 {

@@ -3,6 +3,7 @@ package inspectcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/remedy"
 	"holdfast/vault/buckets/bucketview"
 )
 
@@ -62,7 +64,8 @@ func (f *bucketFlags) read(a *cli.App, c *cobra.Command) error {
 	}
 	switch {
 	case !bucket.ValidName(f.name) && !bucket.Internal(f.name):
-		return exit.Usagef("--bucket: %q is not the name of a bucket; holdfast bucket list shows them", f.name)
+		return exit.WithRemedy(fmt.Errorf("--bucket: %q is not the name of a bucket", f.name), exit.Usage,
+			remedy.Stepf("%v shows the buckets", remedy.Command{"bucket", "list"}))
 	case f.below != "" && !bucket.ValidKey(f.below):
 		return exit.Usagef("a key or prefix has at most 1,024 bytes of UTF-8")
 	case c.Flags().Changed("by") && !slices.Contains(f.groupings, f.by):

@@ -1,6 +1,7 @@
 package inspectcmd
 
 import (
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -8,6 +9,7 @@ import (
 	"holdfast/bucket/changes"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 )
 
@@ -34,7 +36,8 @@ func (f bucketFlags) diff(a *cli.App, c *cobra.Command, times []string) error {
 
 func (f bucketFlags) comparison(times []string, now time.Time) (c changes.Comparison, err error) {
 	if len(times) < 1 || len(times) > 2 {
-		return c, exit.Usagef("with --bucket, give one or two times, as in: holdfast diff --bucket %s 2d 1d", f.name)
+		return c, exit.WithRemedy(errors.New("with --bucket, give one or two times"), exit.Usage,
+			remedy.Stepf("for example: %v", remedy.Command{"diff", "--bucket", f.name, "2d", "1d"}))
 	}
 	both := [2]time.Time{1: now}
 	for i, text := range times {

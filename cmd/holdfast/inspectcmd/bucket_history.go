@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 )
 
@@ -41,7 +42,7 @@ func (f bucketFlags) history(a *cli.App, c *cobra.Command, args, keys []string) 
 		known, err := source.History(c.Context(), f.where(), chosen, r.add)
 		if !known.From.IsZero() {
 			r.since = known.From
-			a.Warn("the vault has single changes only from %s on; for earlier states: holdfast diff --bucket NAME TIME", typed.FormatTime(known.From))
+			a.Warn("the vault has single changes only from %s on; for earlier states: %v", typed.FormatTime(known.From), remedy.Command{"diff", "--bucket", "NAME", "TIME"})
 		}
 		if known.Unnamed > 0 {
 			a.Warn("--key passes over %s for which no access key is recorded", prose.Plural(int(known.Unnamed), "change"))

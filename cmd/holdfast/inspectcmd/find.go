@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
@@ -220,6 +221,6 @@ func (p *matchPrinter) warnOfFlaws(ctx context.Context, e catalog.Examiner) {
 		p.Warn("%s", e.Explain(ctx, *m.in, m.flaw))
 	}
 	if more := len(p.flawed) - most; more > 0 {
-		p.Warn("matches in %s have such flaws too; holdfast snapshots marks them", prose.Plural(more, "more snapshot"))
+		p.Warn("matches in %s have such flaws too; %v marks them", prose.Plural(more, "more snapshot"), remedy.Command{"snapshots"})
 	}
 }

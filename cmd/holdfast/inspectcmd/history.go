@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/restorecmd"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
 	"holdfast/snapshot"
@@ -116,7 +117,8 @@ func (q *inquiry) versions(ctx context.Context, arg string, f historyFlags) ([]*
 	case len(all) == 0 && q.session.Replica.Doubt() != nil:
 		return nil, poll.Absent(at, snapshot.ErrNotFound, q.session.Replica.Doubt())
 	case len(all) == 0 && q.failure == nil:
-		return nil, exit.WithHint(fmt.Errorf("%s was not found in %s", at, prose.Plural(len(snaps), "snapshot")), exit.Failed, "holdfast find NAME searches all folders")
+		return nil, exit.WithRemedy(fmt.Errorf("%s was not found in %s", at, prose.Plural(len(snaps), "snapshot")), exit.Failed, remedy.Stepf("%v searches all folders",
+			remedy.Command{"find", "NAME"}))
 	}
 	return all, q.incomplete()
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/remedy"
 	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/view/past"
@@ -109,7 +110,7 @@ func ls(ctx context.Context, a *cli.App, found Found, args []string, f lsFlags) 
 			err = cmp.Or(err, failed)
 		}
 		if errors.Is(err, past.ErrLongList) {
-			err = exit.WithHint(err, exit.Failed, "list one folder at a time, or use holdfast find '*' --min-size SIZE")
+			err = exit.WithRemedy(err, exit.Failed, remedy.Stepf("list one folder at a time, or use %v", remedy.Command{"find", "*", "--min-size", "SIZE"}))
 		} else if ctx.Err() == nil {
 			printList(a, list.Sorted(f.order, f.reverse), v.Snapshot, f)
 		}
@@ -117,7 +118,7 @@ func ls(ctx context.Context, a *cli.App, found Found, args []string, f lsFlags) 
 	if found == nil {
 		err = snaps.NotInside(err, v.Snapshot)
 	}
-	return a.Written(cmp.Or(err, v.end()), "free disk space and run the same command again")
+	return a.Written(cmp.Or(err, v.end()), remedy.Stepf("free disk space and run the same command again"))
 }
 
 func (f lsFlags) view(ctx context.Context, a *cli.App, found Found, ref, sub string) (opened, func(), error) {

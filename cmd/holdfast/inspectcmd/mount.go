@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/view/mount"
 	"holdfast/vault/view/tree"
 )
@@ -59,7 +60,8 @@ func explainMount(err error) error {
 	case errors.Is(err, mount.ErrFolder):
 		return exit.WithHint(err, exit.Usage, "make one with mkdir; if an earlier mount is still there, remove it with umount or fusermount3 -u")
 	case errors.Is(err, mount.ErrUnavailable):
-		return exit.WithHint(err, exit.Failed, "holdfast browse works without FUSE; mount needs fuse3 or macFUSE, a folder of your own, and for --allow-other user_allow_other in /etc/fuse.conf")
+		return exit.WithRemedy(err, exit.Failed,
+			remedy.Stepf("%v works without FUSE; mount needs fuse3 or macFUSE, a folder of your own, and for --allow-other user_allow_other in /etc/fuse.conf", remedy.Command{"browse"}))
 	}
 	return exit.WithHint(err, exit.Failed, "remove the mount with umount or fusermount3 -u")
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
 	"holdfast/vault"
@@ -97,7 +98,7 @@ func inquire(ctx context.Context, a *cli.App, ask func(*inquiry) error) error {
 }
 
 func (q *inquiry) end(ctx context.Context, err error) error {
-	return q.Written(cmp.Or(context.Cause(ctx), err, q.incomplete()), "free disk space and run the same command again")
+	return q.Written(cmp.Or(context.Cause(ctx), err, q.incomplete()), remedy.Stepf("free disk space and run the same command again"))
 }
 
 func (q *inquiry) failed(s catalog.Snapshot, path string, err error) {
@@ -123,7 +124,9 @@ func (q *inquiry) incomplete() error {
 	if q.found != nil {
 		return err
 	}
-	return exit.WithHint(err, exit.Explain(q.failure).Exit, "holdfast check looks for the cause; holdfast restore SNAP:PATH --target DIR still restores what can be read")
+	return exit.WithRemedy(err, exit.Explain(q.failure).Exit,
+		remedy.Stepf("%v looks for the cause", remedy.Command{"check"}),
+		remedy.Stepf("%v still restores what can be read", remedy.Command{"restore", "SNAP:PATH", "--target", "DIR"}))
 }
 
 func (q *inquiry) examiner() catalog.Examiner {

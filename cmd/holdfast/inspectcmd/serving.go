@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/view/tree"
@@ -51,8 +52,8 @@ func (s *serving) run(ctx context.Context, serve func(*tree.Tree) error) error {
 	if err != nil || s.worst == nil {
 		return err
 	}
-	return exit.WithHint(fmt.Errorf("not everything could be read: %w", s.worst), exitOfServed(s.worst),
-		"copies of what the warnings name are incomplete; holdfast check says whether data is lost")
+	return exit.WithRemedy(fmt.Errorf("not everything could be read: %w", s.worst), exitOfServed(s.worst),
+		remedy.Stepf("copies of what the warnings name are incomplete; %v says whether data is lost", remedy.Command{"check"}))
 }
 
 func (s *serving) connect(ctx context.Context) (tree.Vault, error) {

@@ -7,6 +7,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/catalog"
 )
 
@@ -44,10 +45,10 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 			snaps.TellUnmatchedFilter(c.Context(), s, f, a.Say)
 			a.Say("%s%s", prose.Plural(len(all), "snapshot"), a.ErrWords("; "+a.NewestFound(st), a.PlainlyNewest(st)))
 			if s.Catalog.HasBuckets() {
-				a.Say("the vault has buckets, which are no snapshots: holdfast bucket list")
+				a.Say("the vault has buckets, which are no snapshots: %v", remedy.Command{"bucket", "list"})
 			}
 			announce.TellNews(c.Context(), a, s)
-			return a.Written(nil, "free disk space and run the same command again")
+			return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 		},
 	}
 	snaps.FilterFlags(c, &f)

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/catalog"
 	"holdfast/vault/view/past"
 )
@@ -126,7 +127,7 @@ func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, sizes 
 		printOverview(q.App, o)
 		sizes.print(q.App)
 		if f.wholeVault() && cli.NeedsNoWait(q.session) {
-			q.Say("to see what can be freed today: holdfast store free")
+			q.Say("to see what can be freed today: %v", remedy.Command{"store", "free"})
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/store/seats"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
@@ -36,7 +37,7 @@ func (f statsFlags) wholeVault() bool {
 
 // measureVault counts every kind of data if the whole vault is asked for. Otherwise it says which kinds were left out.
 func (q *inquiry) measureVault(ctx context.Context, chosen []catalog.Snapshot, f statsFlags) (v vaultSizes, err error) {
-	const elsewhere = "holdfast stats measures them if it is given no snapshots, filters or mode"
+	elsewhere := remedy.Stepf("%v measures them if it is given no snapshots, filters or mode", remedy.Command{"stats"})
 	all, err := q.session.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return v, err
@@ -51,7 +52,7 @@ func (q *inquiry) measureVault(ctx context.Context, chosen []catalog.Snapshot, f
 	if f.wholeVault() {
 		objects = stored
 	} else if objects == 0 && stored > 0 && !f.filter.Objects {
-		v.Kinds.Leave(elsewhere, datakind.Objects)
+		v.Kinds.Leave(q.Sprintf("%v", elsewhere), datakind.Objects)
 	}
 	v.Kinds.Handle(datakind.Snapshots, snapshots)
 	v.Kinds.Handle(datakind.Objects, objects)
@@ -59,7 +60,7 @@ func (q *inquiry) measureVault(ctx context.Context, chosen []catalog.Snapshot, f
 	case !q.session.Catalog.HasBuckets():
 		handleCounts(v.Kinds, nil)
 	case !f.wholeVault():
-		v.Kinds.Leave(elsewhere, datakind.InBuckets()...)
+		v.Kinds.Leave(q.Sprintf("%v", elsewhere), datakind.InBuckets()...)
 	default:
 		known.Present = q.countBuckets(ctx, v.Kinds)
 	}

@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/gateway"
 	"holdfast/gateway/ipfs"
+	"holdfast/internal/remedy"
 )
 
 // maxName is the Pinning Service API's limit, in characters.
@@ -76,7 +77,7 @@ func importCAR(ctx context.Context, a *cli.App, path, name string, repair bool) 
 		done, err := task.Do(ctx, client, name, gateway.Streams{Input: io.TeeReader(car, &read)})
 		bars.Close()
 		printImported(a, done, err == nil)
-		return a.Written(err, "the roots are pinned; holdfast ipfs pins lists them")
+		return a.Written(err, remedy.Stepf("the roots are pinned; %v lists them", remedy.Command{"ipfs", "pins"}))
 	})
 }
 

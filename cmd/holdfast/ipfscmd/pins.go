@@ -15,6 +15,7 @@ import (
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 )
 
 // pinMessage is printed by ipfs pins and import car for each pin, and by ipfs unpin as "ipfs_pin_removed".
@@ -72,7 +73,7 @@ func pinsCommand(a *cli.App) *cobra.Command {
 					return fmt.Errorf("cannot tell whether the vault has pins: %w", table.ErrUnavailable)
 				}
 				endPins(a, pinsMessage{listed, state.Stale})
-				return a.Written(nil, "make room and run the same command again")
+				return a.Written(nil, remedy.Stepf("make room and run the same command again"))
 			})
 		},
 	}
@@ -99,7 +100,7 @@ func endPins(a *cli.App, m pinsMessage) {
 		a.Emit(m)
 	} else if m.Listed == 0 {
 		a.Printf("the vault has no IPFS pins\n")
-		a.Say("next: holdfast import car FILE, or holdfast serve ipfs")
+		a.Say("next: %v, or %v", remedy.Command{"import", "car", "FILE"}, remedy.Command{"serve", "ipfs"})
 	}
 	if m.Stale {
 		a.Say("the newest changes may be missing, since the gateway that writes has not confirmed this list")
@@ -142,7 +143,7 @@ func printRemoved(a *cli.App, removed []gateway.Pin) {
 			a.Printf("removed %s of %s; its blocks stay for at least a week\n", prose.Plural(before-len(removed), "pin"), first.Root)
 		}
 		if first.Published {
-			a.Say("it is still published, which keeps it too; to end that: holdfast ipfs unpublish %s", first.Root)
+			a.Say("it is still published, which keeps it too; to end that: %v", remedy.Command{"ipfs", "unpublish", first.Root.String()})
 		}
 	}
 }

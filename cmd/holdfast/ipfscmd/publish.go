@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 )
 
 // publishedMessage is printed by ipfs publish.
@@ -57,7 +58,7 @@ func publish(ctx context.Context, a *cli.App, text string) error {
 		}
 		a.Printf("published %s (%s)\n", root, sizeText(size))
 		if m.URL == "" {
-			a.Say("this machine does not serve it yet; next: holdfast serve ipfs")
+			a.Say("this machine does not serve it yet; next: %v", remedy.Command{"serve", "ipfs"})
 		} else {
 			a.Printf("%s\n", m.URL)
 		}

@@ -14,6 +14,7 @@ import (
 	"holdfast/gateway"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/gateway/rootreceipt"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/local"
 )
@@ -96,8 +97,8 @@ func writeReceipt(ctx context.Context, to destination, root cid.Cid, brief bool)
 	for _, line := range gateways.Attested(shown.Commit) {
 		a.Say("%s", line)
 	}
-	a.Say("record the digest, and keep the file; holdfast verify-receipt checks it")
-	return a.Written(nil, "the digest is 0x and the SHA-256 of the file")
+	a.Say("record the digest, and keep the file; %v checks it", remedy.Command{"verify-receipt"})
+	return a.Written(nil, remedy.Stepf("the digest is 0x and the SHA-256 of the file"))
 }
 
 func issue(ctx context.Context, a *cli.App, root cid.Cid, brief bool) ([]byte, error) {

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
 )
 
@@ -91,7 +92,7 @@ func withJobs(a *cli.App, do func(*cobra.Command, jobs.Book, []jobs.Job) error) 
 		if err != nil {
 			return err
 		}
-		return a.Written(do(c, f.book, all), "free some space and run the command again")
+		return a.Written(do(c, f.book, all), remedy.Stepf("free some space and run the command again"))
 	}
 }
 
@@ -100,18 +101,18 @@ func LoadJobs(path string, names []string) (all []jobs.Job, err error) {
 	if err == nil {
 		all, err = config.Select(names...)
 	}
-	hint := "correct the file, then run holdfast config check; holdfast config --help lists the keys"
+	hint := remedy.Stepf("correct the file, then run %v; %v lists the keys", remedy.Command{"config", "check"}, remedy.Command{"config", "--help"})
 	switch {
 	case err == nil:
 		return all, nil
 	case errors.Is(err, fs.ErrNotExist):
-		hint = "create the file, or name another with --config; holdfast config --help shows an example"
+		hint = remedy.Stepf("create the file, or name another with --config; %v shows an example", remedy.Command{"config", "--help"})
 	case errors.Is(err, jobs.ErrWritable):
-		hint = "check its commands, then let only this user write to it and its folders, as with chown and chmod go-w"
+		hint = remedy.Stepf("check its commands, then let only this user write to it and its folders, as with chown and chmod go-w")
 	case errors.Is(err, jobs.ErrNoJob):
-		hint = "name one of these; for a job that is gone: holdfast schedule remove JOB"
+		hint = remedy.Stepf("name one of these; for a job that is gone: %v", remedy.Command{"schedule", "remove", "JOB"})
 	}
-	return nil, exit.WithHint(err, exit.Config, hint)
+	return nil, exit.WithRemedy(err, exit.Config, hint)
 }
 
 // override puts the environment above the file, and flags above both.

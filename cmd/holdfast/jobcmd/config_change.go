@@ -18,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/ignorefile"
@@ -269,8 +270,8 @@ func (ch *jobChange) save(ctx context.Context, file, name string) error {
 	}
 	if err := ch.retime(ctx, j[1]); err != nil {
 		if stays := d[0].Save(); stays != nil {
-			return exit.WithHint(errors.Join(err, stays), exit.Failed,
-				"the file has the new schedule; fix the cause, then: holdfast schedule install "+name)
+			return exit.WithRemedy(errors.Join(err, stays), exit.Failed,
+				remedy.Stepf("the file has the new schedule; fix the cause, then: %v", remedy.Command{"schedule", "install", name}))
 		}
 		return unchanged(err)
 	}

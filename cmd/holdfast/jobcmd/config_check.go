@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/workdir"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
@@ -67,9 +68,9 @@ func warnUninstalled(a *cli.App, j jobs.Job, s jobs.State) {
 	switch {
 	case j.Schedule.String() == s.Schedule.String():
 	case j.Schedule.IsZero():
-		a.Warn("job %s has no schedule, but %q is still installed; next: holdfast schedule remove %s", j.Name, s.Schedule, j.Name)
+		a.Warn("job %s has no schedule, but %q is still installed; next: %v", j.Name, s.Schedule, remedy.Command{"schedule", "remove", j.Name})
 	default:
-		a.Warn("the schedule %q of job %s is not installed; next: holdfast schedule install %s", j.Schedule, j.Name, j.Name)
+		a.Warn("the schedule %q of job %s is not installed; next: %v", j.Schedule, j.Name, remedy.Command{"schedule", "install", j.Name})
 	}
 }
 
@@ -120,7 +121,7 @@ func checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
 }
 
 func misconfigured(j jobs.Job, err error) error {
-	return exit.WithHint(fmt.Errorf("job %s: %s", j.Name, jobs.Redact(err.Error())), exit.Config, "correct "+j.File+", then run holdfast config check")
+	return exit.WithRemedy(fmt.Errorf("job %s: %s", j.Name, jobs.Redact(err.Error())), exit.Config, remedy.Stepf("correct %s, then run %v", j.File, remedy.Command{"config", "check"}))
 }
 
 // firstHook is for a job that has a hook before its backup.

@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/releasecmd"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/snapshot/retention"
@@ -45,15 +46,15 @@ func (e *examination) unheld(j jobs.Job) {
 	}
 	after := time.Duration(r.Charter.Expiry.After) * time.Second
 	name := func(rules []string, next string) {
-		e.note(node.Dubious, "holds", next, "job %s keeps snapshots without a hold for longer than routine expiry waits (%s), so one key can delete them: keep.%s",
+		e.note(node.Dubious, "holds", remedy.Remedy{Text: next}, "job %s keeps snapshots without a hold for longer than routine expiry waits (%s), so one key can delete them: keep.%s",
 			j.Name, prose.FormatSpan(after), strings.Join(rules, ", keep."))
 	}
 	if rules := r.Policy.Beyond(after); len(rules) > 0 && !r.Hold {
-		next := "add hold = true to its keep rules in " + j.File
+		next := remedy.Stepf("add hold = true to its keep rules in %s", j.File)
 		if !r.Charter.Upgraded() {
-			next = deleting.HintUpgrade + ", then " + next
+			next = remedy.Stepf("%v, then %v", deleting.HintUpgrade(), next)
 		}
-		name(rules, next)
+		name(rules, e.a.Sprintf("%v", next))
 	}
 	if r.Policy.Last == retention.All || !j.Schedule.IsZero() && r.Policy.Last > runsWithin(j.Schedule, after, r.Policy.Last) {
 		name([]string{"last"}, "use within or daily instead of last, with hold = true, in "+j.File)

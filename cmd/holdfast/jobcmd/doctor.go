@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/health/doctor"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/node"
 	"holdfast/node/volume"
@@ -45,7 +46,7 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 			if err := c.Context().Err(); err != nil {
 				return err
 			}
-			return a.Written(e.end(), "free some space and run holdfast doctor again")
+			return a.Written(e.end(), remedy.Stepf("free some space and run %v again", remedy.Command{"doctor"}))
 		},
 	}
 	ConfigFlag(c)
@@ -68,8 +69,8 @@ type vaultFinding struct {
 	Vault string `json:"vault,omitempty"`
 }
 
-func (e *examination) note(result node.Result, check, hint, format string, args ...any) {
-	f := node.Finding{Check: check, Result: result, Text: prose.OneLine(fmt.Sprintf(format, args...)), Hint: e.a.Hints.Complete(hint)}
+func (e *examination) note(result node.Result, check string, hint remedy.Remedy, format string, args ...any) {
+	f := node.Finding{Check: check, Result: result, Text: prose.OneLine(fmt.Sprintf(format, args...))}.With(hint.Each(e.a.Hints.Complete))
 	e.found = append(e.found, vaultFinding{f, e.vault})
 	if f.Text = prose.Cut(f.Text, 400); e.vault != "" {
 		f.Text = e.vault + ": " + f.Text
@@ -78,16 +79,16 @@ func (e *examination) note(result node.Result, check, hint, format string, args 
 }
 
 func (e *examination) good(check, format string, args ...any) {
-	e.note(node.Good, check, "", format, args...)
+	e.note(node.Good, check, remedy.Remedy{}, format, args...)
 }
 
 // failed notes an error with the hint that any command would give.
 func (e *examination) failed(check string, err error) {
 	hint := exit.Explain(err).Hint
 	if exit.PlanOf(err).Has(exit.FixCause) {
-		hint = "fix the cause, then run holdfast doctor again"
+		hint = remedy.Planf("fix the cause, then run %v again", remedy.Command{"doctor"})
 	}
-	e.note(node.Bad, check, hint, "%v", err)
+	e.note(node.Bad, check, remedy.Stepf("%v", hint), "%v", err)
 }
 
 // doctorMessage is printed by doctor at its end.
@@ -109,7 +110,7 @@ func (e *examination) end() error {
 	}
 	switch worst {
 	case node.Bad:
-		return exit.WithHint(errors.New("a problem endangers this machine's backups"), exit.Failed, "fix the checks marked bad, then run holdfast doctor again")
+		return exit.WithRemedy(errors.New("a problem endangers this machine's backups"), exit.Failed, remedy.Stepf("fix the checks marked bad, then run %v again", remedy.Command{"doctor"}))
 	case node.Dubious:
 		e.a.Say("this machine can work; see the warnings above")
 	default:
@@ -123,18 +124,20 @@ func (e *examination) keys() {
 	ofCopies := exposed(offsiteKeys(e.home, e.vault))
 	found = append(found, ofCopies...)
 	for _, x := range found {
-		hint := "chmod go-rwx " + shell.Quote(x.Path) + "; if the keys may have been copied: holdfast vault device revoke DEVICE --phrase-file KIT"
+		hint := remedy.Stepf("chmod go-rwx %s; if the keys may have been copied: %v",
+			shell.Quote(x.Path), remedy.Command{"vault", "device", "revoke", "DEVICE", "--phrase-file", "KIT"})
 		switch {
 		case x.Modeless:
-			hint = "this disk has no file modes: move " + e.home.Dir + " to one that has, and set " + cli.EnvHome
+			hint = remedy.Stepf("this disk has no file modes: move %s to one that has, and set %s", e.home.Dir, cli.EnvHome)
 		case x.Path == e.home.AccessKeyFile(e.vault):
-			hint = "chmod go-rwx " + shell.Quote(x.Path) + "; if the keys may have been copied, replace each: holdfast s3 key remove NAME"
+			hint = remedy.Stepf("chmod go-rwx %s; if the keys may have been copied, replace each: %v", shell.Quote(x.Path), remedy.Command{"s3", "key", "remove", "NAME"})
 		case x.Path == accesskeys.TokenFile(e.home.VaultDir(e.vault)):
-			hint = "chmod go-rwx " + shell.Quote(x.Path) + "; if the tokens may have been copied, replace each: holdfast ipfs token remove NAME"
+			hint = remedy.Stepf("chmod go-rwx %s; if the tokens may have been copied, replace each: %v", shell.Quote(x.Path), remedy.Command{"ipfs", "token", "remove", "NAME"})
 		case slices.Contains(ofCopies, x):
-			hint = "chmod go-rwx " + shell.Quote(x.Path) + "; if the key may have been copied, replace it at the provider, then: holdfast offsite add ADDRESS --key-file FILE"
+			hint = remedy.Stepf("chmod go-rwx %s; if the key may have been copied, replace it at the provider, then: %v",
+				shell.Quote(x.Path), remedy.Command{"offsite", "add", "ADDRESS", "--key-file", "FILE"})
 		case x.Path == e.home.GatewayFile(e.vault):
-			hint = "restart the gateway, which then writes a new file"
+			hint = remedy.Stepf("restart the gateway, which then writes a new file")
 		}
 		e.note(node.Bad, "keys", hint, "%s is open to other users (mode %04o)", x.Path, uint32(x.Mode))
 	}
@@ -142,7 +145,7 @@ func (e *examination) keys() {
 	case err != nil:
 		e.failed("keys", err)
 	case runtime.GOOS == "windows":
-		e.note(node.Skipped, "keys", "icacls "+shell.Quote(e.home.Dir), "readable; access lists are not checked")
+		e.note(node.Skipped, "keys", remedy.Stepf("icacls %s", shell.Quote(e.home.Dir)), "readable; access lists are not checked")
 	case len(found) == 0:
 		e.good("keys", "readable by their owner alone")
 	}
@@ -153,9 +156,9 @@ func (e *examination) cache(dir string) {
 	size, err := doctor.TryCache(dir)
 	switch free := volume.FreeOnDisk(dir); {
 	case err != nil:
-		e.note(node.Bad, "cache", "make "+dir+" writable for this user"+elsewhere, "%v", err)
+		e.note(node.Bad, "cache", remedy.Stepf("make %s writable for this user%s", dir, elsewhere), "%v", err)
 	case free < doctor.CacheRoom:
-		e.note(node.Dubious, "cache", "free some space"+elsewhere, "only %s free in %s", prose.FormatSize(free), e.home.Cache)
+		e.note(node.Dubious, "cache", remedy.Stepf("free some space%s", elsewhere), "only %s free in %s", prose.FormatSize(free), e.home.Cache)
 	default:
 		e.good("cache", "%s in %s, %s free", prose.FormatSize(size), e.home.Cache, prose.FormatSize(free))
 	}
@@ -166,8 +169,8 @@ func (e *examination) fuse() {
 	case err == nil:
 		e.good("fuse", "installed")
 	case runtime.GOOS == "windows":
-		e.note(node.Skipped, "fuse", "use holdfast browse instead of mount", "%v", err)
+		e.note(node.Skipped, "fuse", remedy.Stepf("use %v instead of mount", remedy.Command{"browse"}), "%v", err)
 	default:
-		e.note(node.Dubious, "fuse", "only mount needs it: install fuse3 or macFUSE, or use holdfast browse", "%v", err)
+		e.note(node.Dubious, "fuse", remedy.Stepf("only mount needs it: install fuse3 or macFUSE, or use %v", remedy.Command{"browse"}), "%v", err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/vault/jobs"
 )
@@ -21,7 +21,7 @@ func (e *examination) jobs(c *cobra.Command) {
 	}
 	stopped := e.timers(c.Context())
 	if absent(f.Config) && !c.Flags().Changed("config") && os.Getenv(envConfig) == "" {
-		e.note(node.Skipped, "configuration", "holdfast config --help shows how to schedule backups", "there is no %s", f.Config)
+		e.note(node.Skipped, "configuration", remedy.Stepf("%v shows how to schedule backups", remedy.Command{"config", "--help"}), "there is no %s", f.Config)
 	} else {
 		e.configuration(c, f)
 	}
@@ -50,9 +50,9 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 		switch s, _ := f.book.State(j.Name, e.a.Clock()); {
 		case j.Schedule.String() == s.Schedule.String():
 		case j.Schedule.IsZero():
-			e.note(node.Dubious, "schedule", "holdfast schedule remove "+j.Name, "job %s has no schedule, but %q is still installed", j.Name, s.Schedule)
+			e.note(node.Dubious, "schedule", remedy.Command{"schedule", "remove", j.Name}.Step(), "job %s has no schedule, but %q is still installed", j.Name, s.Schedule)
 		default:
-			e.note(node.Dubious, "schedule", "holdfast schedule install "+j.Name+" --config "+shell.Quote(j.File), "the schedule %q of job %s is not installed", j.Schedule, j.Name)
+			e.note(node.Dubious, "schedule", remedy.Command{"schedule", "install", j.Name, "--config", j.File}.Step(), "the schedule %q of job %s is not installed", j.Schedule, j.Name)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/doctor"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/mounts"
 	"holdfast/internal/system/shell"
 	"holdfast/node"
@@ -27,10 +28,10 @@ func findKits(ctx context.Context, h local.Home) doctor.Kits {
 
 func (e *examination) kits() {
 	for _, path := range e.onDisk.Found {
-		e.note(node.Dubious, "kit", kitHint(e.home, path), "%s holds a vault's recovery words, which give a thief all of its data", path)
+		e.note(node.Dubious, "kit", remedy.Remedy{Text: kitHint(e.home, path)}, "%s holds a vault's recovery words, which give a thief all of its data", path)
 	}
 	if len(e.onDisk.Unread) > 0 {
-		e.note(node.Skipped, "kit", "", "not searched: %s", prose.Some(e.onDisk.Unread))
+		e.note(node.Skipped, "kit", remedy.Remedy{}, "not searched: %s", prose.Some(e.onDisk.Unread))
 	}
 	if len(e.onDisk.Found) == 0 {
 		e.good("kit", "none under a usual name in the home folder or the current one")
@@ -56,11 +57,11 @@ func (e *examination) storedKits(ctx context.Context, s *vault.Session) {
 	}
 	found, err := search.Run(ctx)
 	for _, kit := range found {
-		hint := "get a new kit, after which the old words open no new backup: holdfast vault move"
+		hint := remedy.Stepf("get a new kit, after which the old words open no new backup: %v", remedy.Command{"vault", "move"})
 		e.note(node.Dubious, "kit", hint, "the recovery kit is in %s, most recently %.8s, so each machine that may read can take over the vault: %s",
 			prose.Plural(len(kit.Snapshots), "snapshot"), kit.Snapshots[len(kit.Snapshots)-1], kit.Path)
 	}
 	if err != nil && ctx.Err() == nil {
-		e.note(node.Skipped, "kit", "", "not all snapshots were searched for the kit: %v", err)
+		e.note(node.Skipped, "kit", remedy.Remedy{}, "not all snapshots were searched for the kit: %v", err)
 	}
 }

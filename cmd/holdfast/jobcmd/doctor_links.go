@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/app/setup"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/node"
 	"holdfast/vault/jobs"
@@ -27,13 +27,13 @@ func (e *examination) links(ctx context.Context, j jobs.Job, all []jobs.Job) {
 	search := setup.NewLinkSearch(all)
 	search.Walk(ctx, sources)
 	for _, link := range search.Found[:min(len(search.Found), mostLinksNamed)] {
-		hint := "if you do not want it, exclude the link; otherwise: holdfast config change " + j.Name + " --add-path " + shell.Quote(link.Path)
+		hint := remedy.Stepf("if you do not want it, exclude the link; otherwise: %v", remedy.Command{"config", "change", j.Name, "--add-path", link.Path})
 		e.note(node.Dubious, "links", hint, "job %s stores only the link %s, and not the folder %s", j.Name, visible.Name(link.Path), visible.Name(link.Target))
 	}
 	if more := len(search.Found) - mostLinksNamed; more > 0 {
-		e.note(node.Dubious, "links", "", "job %s has %d more such links", j.Name, more)
+		e.note(node.Dubious, "links", remedy.Remedy{}, "job %s has %d more such links", j.Name, more)
 	}
 	if ctx.Err() != nil {
-		e.note(node.Skipped, "links", "", "not all folders of job %s were searched for links", j.Name)
+		e.note(node.Skipped, "links", remedy.Remedy{}, "not all folders of job %s were searched for links", j.Name)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/doctor"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/keyfile"
-	"holdfast/internal/system/shell"
 	"holdfast/node"
 	"holdfast/offsite/destination"
 	"holdfast/vault/jobs"
@@ -50,7 +50,7 @@ func (e *examination) backedUpKeys(all []jobs.Job) {
 	}
 	for _, j := range all {
 		if slices.ContainsFunc(files, func(file string) bool { return setup.SourcesOfJob(j).CheckKit(file) != nil }) {
-			e.note(node.Dubious, "keys", "holdfast config change "+j.Name+" --add-exclude "+shell.Quote(cli.Absolute(destination.Dir(e.home))),
+			e.note(node.Dubious, "keys", remedy.Command{"config", "change", j.Name, "--add-exclude", cli.Absolute(destination.Dir(e.home))}.Step(),
 				"job %s would back up the key of an off-site copy", j.Name)
 		}
 	}

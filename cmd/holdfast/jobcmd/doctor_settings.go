@@ -5,6 +5,7 @@ import (
 
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/recovery/resume"
 	"holdfast/recovery/settings"
@@ -15,10 +16,10 @@ import (
 func (e *examination) notResumed() {
 	all, err := resume.Book{Home: e.home, Vault: e.vault}.Pending()
 	if err != nil {
-		e.note(node.Dubious, "settings", health.HintResume, "%v", err)
+		e.note(node.Dubious, "settings", health.HintResume().Step(), "%v", err)
 	}
 	for _, p := range all {
-		e.note(node.Dubious, "settings", health.HintResume, "not resumed from %s: %s", p.Machine, resume.Titles(p.Items))
+		e.note(node.Dubious, "settings", health.HintResume().Step(), "not resumed from %s: %s", p.Machine, resume.Titles(p.Items))
 	}
 }
 
@@ -31,11 +32,11 @@ func (e *examination) travelling(files ...string) {
 		_, carried, err = settings.Encode(here)
 	}
 	if err != nil {
-		e.note(node.Dubious, check, "correct that file", "backups do not store this machine's current settings: %v", err)
+		e.note(node.Dubious, check, remedy.Stepf("correct that file"), "backups do not store this machine's current settings: %v", err)
 		return
 	}
 	if carried.Omitted > 0 {
-		e.note(node.Dubious, check, "keep a copy of holdfast.toml and of holdfast s3 key list elsewhere",
+		e.note(node.Dubious, check, remedy.Stepf("keep a copy of holdfast.toml and of %v elsewhere", remedy.Command{"s3", "key", "list"}),
 			"%d jobs, copies or access keys do not fit into the vault's settings", carried.Omitted)
 	}
 	isSettled := false // the owner has said that the commands stay here
@@ -54,7 +55,7 @@ func (e *examination) withheld(keys settings.Keys, ofJob string, hasChosen bool)
 	}
 	for _, k := range keys {
 		if k.Withheld && jobs.TakesCommand(k.Name) {
-			e.note(result, "settings", hint, "a new machine will ask for %s%s%s: it may hold a secret, so the vault does not store it",
+			e.note(result, "settings", remedy.Remedy{Text: hint}, "a new machine will ask for %s%s%s: it may hold a secret, so the vault does not store it",
 				k.Name, ofJob, prose.Mark(len(k.Values) > 0, " ("+strings.Join(k.Values, " ")+" ...)"))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/p2p/poll"
 )
@@ -24,7 +25,7 @@ func (e *examination) folders(ctx context.Context, store situation.Store) {
 		store = situation.OfProfile(e.home, e.vault)
 	}
 	if store.HasFault() {
-		e.note(node.Bad, "store", store.Next().String(), "%s", store.Cause())
+		e.note(node.Bad, "store", remedy.Stepf("%v", store.Next()), "%s", store.Cause())
 		return
 	}
 	e.good("store", "%s can be used", prose.Some(store.Paths()))
@@ -39,8 +40,8 @@ func (e *examination) seats(st poll.Standing, quorum int, store situation.Store)
 		if st.Answers < quorum {
 			result = node.Bad
 		}
-		e.note(result, "store", store.Next().String(), "%s", store.Holding(st.Silent...).Cause())
+		e.note(result, "store", remedy.Stepf("%v", store.Next()), "%s", store.Holding(st.Silent...).Cause())
 	case len(st.Older) > 0:
-		e.note(node.Bad, "store", "holdfast check", "it shows an older history than this machine has seen")
+		e.note(node.Bad, "store", remedy.Command{"check"}.Step(), "it shows an older history than this machine has seen")
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health/timeralarm"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/node"
 )
@@ -23,7 +24,7 @@ func (e *examination) timers(ctx context.Context) (stopped []string) {
 	repairs, _ := unattended.Repairs(ctx) // the other checks report a home that is not found
 	for _, r := range repairs {
 		if !r.Broken {
-			e.note(node.Dubious, "program", timeralarm.RepairCommand, "%s starts %s, which differs from this program", timeralarm.Label(r.Unit), r.Program)
+			e.note(node.Dubious, "program", timeralarm.RepairCommand().Step(), "%s starts %s, which differs from this program", timeralarm.Label(r.Unit), r.Program)
 		}
 	}
 	for _, u := range timeralarm.Installed(e.home.Dir) {
@@ -35,18 +36,18 @@ func (e *examination) timers(ctx context.Context) (stopped []string) {
 }
 
 // restartHint prefers holdfast's own commands, which refuse while the service is needed.
-func restartHint(u timer.Unit) string {
+func restartHint(u timer.Unit) remedy.Remedy {
 	switch {
 	case strings.HasPrefix(u.Name, timeralarm.StoreUnits):
-		return "holdfast store stop"
+		return remedy.Command{"store", "stop"}.Step()
 	case strings.HasPrefix(u.Name, timeralarm.NodeUnits):
-		return "holdfast node restart, with --dir for a node that is not in its usual folder"
+		return remedy.Stepf("%v, with --dir for a node that is not in its usual folder", remedy.Command{"node", "restart"})
 	case strings.HasPrefix(u.Name, timeralarm.KeepUnits):
-		return "holdfast offsite keep --start"
+		return remedy.Command{"offsite", "keep", "--start"}.Step()
 	case u.RestartCommand() != "":
-		return u.RestartCommand()
+		return remedy.Remedy{Text: u.RestartCommand()}
 	case strings.HasPrefix(u.Name, timeralarm.IPFSUnits):
-		return "holdfast ipfs service install, with the flags that it had"
+		return remedy.Stepf("%v, with the flags that it had", remedy.Command{"ipfs", "service", "install"})
 	}
-	return "holdfast s3 service install, with the flags that it had"
+	return remedy.Stepf("%v, with the flags that it had", remedy.Command{"s3", "service", "install"})
 }

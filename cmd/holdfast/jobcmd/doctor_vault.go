@@ -15,6 +15,7 @@ import (
 	"holdfast/health/timeralarm"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node"
@@ -27,7 +28,9 @@ import (
 	"holdfast/vault/replica"
 )
 
-const hintEnrolAgain = "enrol this machine again, under another name: holdfast vault join --name NAME --phrase-file KIT"
+func hintEnrolAgain() remedy.Remedy {
+	return remedy.Stepf("enrol this machine again, under another name: %v", remedy.Command{"vault", "join", "--name", "NAME", "--phrase-file", "KIT"})
+}
 
 func (e *examination) vaults(ctx context.Context) {
 	names, err := e.home.Names()
@@ -37,7 +40,7 @@ func (e *examination) vaults(ctx context.Context) {
 		names[0], err = e.home.Find(ref)
 	}
 	if errors.Is(err, local.ErrNoVault) && e.mayOnlyKeepCopies() {
-		e.note(node.Skipped, "keys", "holdfast offsite keep", "this machine has no vault, and only keeps copies for friends")
+		e.note(node.Skipped, "keys", remedy.Command{"offsite", "keep"}.Step(), "this machine has no vault, and only keeps copies for friends")
 		return
 	}
 	if err != nil {
@@ -65,7 +68,7 @@ func (e *examination) vaults(ctx context.Context) {
 			e.failed("grant", err)
 		case err != nil:
 			e.failed("members", err)
-			e.note(node.Skipped, "clock", "", "clock, grant and quota cannot be checked without the members")
+			e.note(node.Skipped, "clock", remedy.Remedy{}, "clock, grant and quota cannot be checked without the members")
 		}
 	}
 	e.vault = ""
@@ -84,7 +87,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 	defer s.Close()
 	defer func() {
 		if lapse := failure.Lapse(s, err); lapse != nil {
-			err = exit.WithHint(err, exit.NoRight, lapse.Next)
+			err = exit.WithRemedy(err, exit.NoRight, lapse.Next...)
 		}
 	}()
 	st, err := s.Replica.Sync(ctx)
@@ -104,7 +107,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 		return err
 	}
 	if _, enrolled := s.Replica.History.Grants[s.Replica.Device()]; !enrolled {
-		e.note(node.Bad, "grant", hintEnrolAgain, "%s not list this device", e.a.OutTerms("the members do", "the store does"))
+		e.note(node.Bad, "grant", hintEnrolAgain(), "%s not list this device", e.a.OutTerms("the members do", "the store does"))
 		return nil
 	}
 	g.Name = s.Replica.History.DeviceRef(s.Replica.Device())
@@ -115,7 +118,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 		e.nextBackup(s, f)
 	}
 	if only := f.Status.Reach.Entrance; only != "" {
-		e.note(node.Dubious, "members", health.HintHostName, "%s", health.EntranceText(only))
+		e.note(node.Dubious, "members", health.HintHostName(), "%s", health.EntranceText(only))
 	}
 	e.storedKits(ctx, s)
 	e.ends(f, s.Replica.Device())
@@ -125,16 +128,17 @@ func (e *examination) network(ctx context.Context) (err error) {
 
 func (e *examination) members(st poll.Standing, quorum int) {
 	text := fmt.Sprintf("%d of %d answer; a backup needs %d", st.Answers, st.Members, quorum)
-	hint := "check this machine's connection, and ask the operators (" + prose.Some(slices.Concat(st.Silent, st.Unproved)) + ") to run holdfast node doctor --dir DIR"
+	hint := remedy.Stepf("check this machine's connection, and ask the operators (%s) to run %v",
+		prose.Some(slices.Concat(st.Silent, st.Unproved)), remedy.Command{"node", "doctor", "--dir", "DIR"})
 	if len(st.Refused) > 0 {
 		text = fmt.Sprintf("%s; a backup needs %d", st.Refusals(), quorum)
-		hint = "holdfast status names the next step"
+		hint = remedy.Stepf("%v names the next step", remedy.Command{"status"})
 	}
 	switch {
 	case st.Answers < quorum:
 		e.note(node.Bad, "members", hint, "%s", text)
 	case len(st.Older) > 0:
-		e.note(node.Bad, "members", "holdfast check", "they show an older history than this machine has seen")
+		e.note(node.Bad, "members", remedy.Command{"check"}.Step(), "they show an older history than this machine has seen")
 	case st.Answers < st.Members:
 		e.note(node.Dubious, "members", hint, "%s", text)
 	default:
@@ -146,9 +150,9 @@ func (e *examination) clock(ahead time.Duration) {
 	const hint = "turn on network time, on Linux with timedatectl set-ntp true"
 	switch {
 	case ahead > 0:
-		e.note(node.Dubious, "clock", hint, "%s ahead of the members", prose.FormatSpan(ahead))
+		e.note(node.Dubious, "clock", remedy.Remedy{Text: hint}, "%s ahead of the members", prose.FormatSpan(ahead))
 	case ahead < 0:
-		e.note(node.Dubious, "clock", hint, "%s behind the members", prose.FormatSpan(-ahead))
+		e.note(node.Dubious, "clock", remedy.Remedy{Text: hint}, "%s behind the members", prose.FormatSpan(-ahead))
 	default:
 		e.good("clock", "within %s of the members", prose.FormatSpan(ledger.ClockSkew))
 	}
@@ -182,13 +186,13 @@ func (e *examination) room(f health.Facts) {
 	}
 	switch text := health.RoomText(room); {
 	case !room.Known:
-		e.note(node.Skipped, "quota", "holdfast status", "the room cannot be measured while too few %s take data", e.a.OutTerms("nodes", "disks"))
+		e.note(node.Skipped, "quota", remedy.Command{"status"}.Step(), "the room cannot be measured while too few %s take data", e.a.OutTerms("nodes", "disks"))
 	case !room.Low():
 		e.good("quota", "%s", text)
 	case e.alone && !room.Quota:
-		e.note(node.Dubious, "quota", f.Store.MakeRoom().String(), "%s", text)
+		e.note(node.Dubious, "quota", remedy.Stepf("%v", f.Store.MakeRoom()), "%s", text)
 	default:
-		e.note(node.Dubious, "quota", f.NextForRoom().String(), "%s", text)
+		e.note(node.Dubious, "quota", remedy.Stepf("%v", f.NextForRoom()), "%s", text)
 	}
 }
 
@@ -199,15 +203,15 @@ func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 	case f.Unchecked[health.PartData] != nil:
 		e.failed("backup", f.Unchecked[health.PartData])
 	case !st.AcceptsBackups():
-		hint := f.StepText(st.NextForBackups(standing))
+		hint := f.PlanFor(st.NextForBackups(standing))
 		if ways, stuck := e.a.WaysOnFor(s); stuck && !f.Store.Alone {
-			hint += "; " + ways.Plan().String()
+			hint = remedy.Planf("%v; %v", hint, ways.Plan())
 		}
-		e.note(node.Bad, "backup", hint, "%s", f.RefusesBackups())
+		e.note(node.Bad, "backup", remedy.Stepf("%v", hint), "%s", f.RefusesBackups())
 	case f.Store.Alone && len(st.Voters.Lost) == 0:
 		e.good("backup", "the store takes backups")
 	case len(st.Voters.Lost) > 0:
-		e.note(node.Dubious, "backup", f.StepText(st.NextForVotes(standing)), "%s; %s", st.Voters.Names(), health.UntilStuck(st.Voters))
+		e.note(node.Dubious, "backup", remedy.Stepf("%v", f.PlanFor(st.NextForVotes(standing))), "%s; %s", st.Voters.Names(), health.UntilStuck(st.Voters))
 	default:
 		e.good("backup", "enough members vote, and enough nodes have room")
 	}
@@ -224,9 +228,9 @@ func (e *examination) concerns(f health.Facts, backsUp bool) {
 		case slices.Contains(others, c.Kind), c.Kind == health.OperatorAway && slices.Contains(f.Standing.Silent, c.Key):
 		case c.Kind == health.DataAtRisk && f.Store.Alone && f.Store.HasFault(): // the check of the store names the cause
 		case c.Kind == health.DataLost, c.Kind == health.DataDamaged && c.Wait == 0:
-			e.note(node.Bad, "status", c.Next, "%s", c.Subject)
+			e.note(node.Bad, "status", remedy.Stepf("%v", c.Plan()), "%s", c.Subject)
 		default:
-			e.note(node.Dubious, "status", c.Next, "%s", c.Subject)
+			e.note(node.Dubious, "status", remedy.Stepf("%v", c.Plan()), "%s", c.Subject)
 		}
 	}
 }

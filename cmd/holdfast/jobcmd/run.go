@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/priority"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
@@ -80,7 +81,7 @@ func chooseJob(c *cobra.Command, args []string) (f jobFiles, name string, err er
 		name, err = onlyJob(f.Config)
 	}
 	if err != nil {
-		return f, "", exit.WithHint(err, exit.Usage, exit.Explain(err).Hint)
+		return f, "", exit.WithRemedy(err, exit.Usage, exit.Explain(err).Hint...)
 	}
 	return f, name, nil
 }
@@ -96,11 +97,11 @@ func onlyJob(file string) (string, error) {
 	}
 	switch len(names) {
 	case 0:
-		return "", exit.WithHint(fmt.Errorf("%s has no job", file), exit.Usage, "make one with holdfast setup PATH")
+		return "", exit.WithRemedy(fmt.Errorf("%s has no job", file), exit.Usage, remedy.Stepf("make one with %v", remedy.Command{"setup", "PATH"}))
 	case 1:
 		return names[0], nil
 	}
-	return "", exit.WithHint(fmt.Errorf("there are several jobs: %s", strings.Join(names, ", ")), exit.Usage, "name one of them: holdfast run "+names[0])
+	return "", exit.WithRemedy(fmt.Errorf("there are several jobs: %s", strings.Join(names, ", ")), exit.Usage, remedy.Stepf("name one of them: %v", remedy.Command{"run", names[0]}))
 }
 
 // runOptions are the flags of run.
@@ -168,12 +169,14 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 	})
 }
 
-const hintAfterFailed = "the after hook failed; start what the job has stopped, then: holdfast run "
+func hintAfterFailed(job string) remedy.Remedy {
+	return remedy.Stepf("the after hook failed; start what the job has stopped, then: %v", remedy.Command{"run", job})
+}
 
 // checkName refuses a job whose name belongs to a job of another file.
 func checkName(book jobs.Book, j jobs.Job) error {
 	if err := book.CheckName(j); err != nil {
-		return exit.WithHint(fmt.Errorf("job %s: %w", j.Name, err), exit.Config, "rename one of them; if the job has moved: holdfast schedule remove "+j.Name)
+		return exit.WithRemedy(fmt.Errorf("job %s: %w", j.Name, err), exit.Config, remedy.Stepf("rename one of them"), remedy.Command{"schedule", "remove", j.Name}.Step().When("if the job has moved"))
 	}
 	return nil
 }
@@ -222,7 +225,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 	code, lacksNodes := 0, cli.LacksNodes(failed)
 	switch {
 	case errors.Is(failed, jobs.ErrRunning):
-		return exit.WithHint(fmt.Errorf("job %s: %w", s.Name, failed), exit.Busy, "wait for it to end; holdfast schedule list shows since when it runs")
+		return exit.WithRemedy(fmt.Errorf("job %s: %w", s.Name, failed), exit.Busy, remedy.Stepf("wait for it to end; %v shows since when it runs", remedy.Command{"schedule", "list"}))
 	case failed != nil:
 		code = exit.Explain(failed).Exit.Code
 	case !r.Counts:
@@ -353,7 +356,7 @@ func explainRun(ctx context.Context, a *cli.App, j jobs.Job, err error) error {
 			a.Warn("%v", err)
 		}
 		if errors.As(err, new(jobs.AfterError)) {
-			err = exit.WithHint(err, exit.Failed, hintAfterFailed+j.Name)
+			err = exit.WithRemedy(err, exit.Failed, hintAfterFailed(j.Name))
 		}
 		return exit.InterruptedError{Err: err}
 	case errors.Is(err, jobs.ErrTimeout), errors.Is(err, jobs.ErrHook):

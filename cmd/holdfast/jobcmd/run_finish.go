@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
 )
 
@@ -26,9 +27,9 @@ func finishJob(ctx context.Context, a *cli.App, book jobs.Book, file, name strin
 	}
 	switch {
 	case errors.As(err, new(jobs.AfterError)):
-		return exit.WithHint(err, exit.Failed, hintAfterFailed+name)
+		return exit.WithRemedy(err, exit.Failed, hintAfterFailed(name))
 	case errors.Is(err, jobs.ErrHook):
-		return exit.WithHint(err, exit.Failed, "if the disk is still mounted, unmount it; then: holdfast run "+name)
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("unmount it").When("if the disk is still mounted"), remedy.Stepf("then: %v", remedy.Command{"run", name}))
 	case err != nil:
 		return err
 	}

@@ -2,7 +2,6 @@ package jobcmd
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,24 +19,15 @@ import (
 	"holdfast/vault/local"
 )
 
-// This file holds the rule for the hints of a job. Those of backup and forget speak of flags and of "the same command",
-// which a job has not.
+// This file holds the rule for the hints of a job. Those of backup and forget speak of flags, which a job has not.
 //
 // SPEC: The hint of a failed job names the command or the setting that ends the failure, and so does its alarm.
-
-var sameCommand = regexp.MustCompile(`run (the same command|the command|this) again`)
 
 // forJob returns a failure with a hint that works for a job as it is printed.
 func forJob(j jobs.Job, err error) error {
 	plan := planForJob(j, err)
 	if plan == nil {
-		plan = exit.PlanOf(err)
-		if plan.Has(exit.FixCause) || !sameCommand.MatchString(plan.String()) {
-			return err
-		}
-	}
-	for i, r := range plan {
-		plan[i].Text = sameCommand.ReplaceAllLiteralString(r.Text, "run "+rerun(j).String())
+		return err
 	}
 	return exit.WithRemedy(err, exit.Explain(err).Exit, plan...)
 }
@@ -59,7 +49,7 @@ func planForJob(j jobs.Job, err error) remedy.Plan {
 	case errors.Is(err, local.ErrBusy):
 		return remedy.Plan{mend("wait until it has finished, or " + edit("raise retry-lock"))}
 	case errors.Is(err, requests.ErrNeedsOwner):
-		return remedy.Plan{{Text: "a job has no kit, so " + edit("remove keep") + ", or " + deleting.HintAppoint}}
+		return remedy.Plan{remedy.Stepf("a job has no kit, so %s, or %v", edit("remove keep"), deleting.HintAppoint())}
 	case errors.Is(err, exit.ErrCommand):
 		return remedy.Plan{mend("fix what the command reports, or " + edit("correct command"))}
 	case errors.Is(err, backuprun.ErrEmptyStream):
@@ -93,8 +83,7 @@ func withoutPaths(j jobs.Job, paths []string) remedy.Remedy {
 	case j.Has("files-from"):
 		return remedy.Remedy{Text: "or take them out of " + strings.Join(j.AbsolutePaths("files-from"), ", ")}
 	case left == 0:
-		return remedy.Remedy{Text: "if they have moved: " + remedy.Here + "; to end the job: holdfast schedule remove " + j.Name,
-			Command: change.With("--add-path", "NEW")}
+		return change.With("--add-path", "NEW").Step().When("if they have moved").Then("; to end the job: %v", remedy.Command{"schedule", "remove", j.Name})
 	}
 	return remedy.Remedy{Text: "to go on without them", Command: change}
 }
@@ -106,9 +95,7 @@ func isWorthAlarm(err error) bool {
 }
 
 // wholeHint returns all that the terminal shows as the hint of a failure.
-func wholeHint(err error, hint string) string {
-	if more, has := errors.AsType[cli.MoreHint](err); has {
-		return hint + "; " + more.Text
-	}
-	return hint
+func wholeHint(err error, hint remedy.Plan) remedy.Remedy {
+	more, has := errors.AsType[cli.MoreHint](err)
+	return remedy.Stepf("%v%v", hint, more.Step.After("; ").OnlyIf(has))
 }

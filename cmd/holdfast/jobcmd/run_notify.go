@@ -24,6 +24,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/p2p"
 	"holdfast/p2p/denial"
@@ -71,13 +72,13 @@ func withCurrentRoutes(s jobs.State, config string) jobs.State {
 func describeFailure(a *cli.App) func(error) string {
 	return func(failed error) string {
 		store := a.Situation()
-		return a.Hints.Complete(failureText(failed, store.Alone || store.Elsewhere))
+		return a.Sprintf("%v", failureText(failed, store.Alone || store.Elsewhere))
 	}
 }
 
 // failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
 // The owner of a store reads of its disks.
-func failureText(failed error, isStore bool) string {
+func failureText(failed error, isStore bool) remedy.Remedy {
 	e, reword := exit.Explain(failed), failure.Reword
 	subject, unreached := subjectOf(e.Exit), "the vault's operators cannot be reached"
 	if isStore {
@@ -86,7 +87,7 @@ func failureText(failed error, isStore bool) string {
 	namesCause := errors.As(failed, new(cli.FolderError)) || denial.In(failed)
 	lacksDisks := isStore && e.Exit == exit.Network && !namesCause
 	if lacksDisks {
-		subject, e.Hint = "too few disks can take a backup now", "see what they need with holdfast status"
+		subject, e.Hint = "too few disks can take a backup now", remedy.Planf("see what they need with %v", remedy.Command{"status"})
 	}
 	text := failure.Shorten(prose.Gist(reword(e.Message, failed)), 2000)
 	switch {
@@ -107,16 +108,16 @@ func failureText(failed error, isStore bool) string {
 			text += "; " + cause
 		}
 	}
-	return text + adviceText(failed, e.Hint)
+	return adviceText(failed, e.Hint).After(text)
 }
 
 // adviceText ends failureText with what must be done before another run can succeed. It may be empty.
-func adviceText(failed error, hint string) string {
+func adviceText(failed error, hint remedy.Plan) remedy.Remedy {
 	if stuck := (cli.StuckError{}); errors.As(failed, &stuck) {
-		return "; " + stuck.Plan().String()
+		return remedy.Stepf("; %v", stuck.Plan())
 	}
 	isNeeded := subjectOf(exit.Explain(failed).Exit) != "" || isWorthAlarm(failed)
-	return prose.Mark(isNeeded, health.FirstStep+wholeHint(failed, hint))
+	return wholeHint(failed, hint).After(health.FirstStep).OnlyIf(isNeeded)
 }
 
 // findDiskAdvice returns adviceText for a failure that a faulty folder of the store has caused.
@@ -125,7 +126,7 @@ func findDiskAdvice(a *cli.App) func(error) string {
 		if !errors.As(failed, new(cli.FolderError)) || !a.Situation().HasFault() {
 			return ""
 		}
-		return a.Hints.Complete(adviceText(failed, exit.Explain(failed).Hint))
+		return a.Sprintf("%v", adviceText(failed, exit.Explain(failed).Hint))
 	}
 }
 
@@ -289,7 +290,7 @@ func testInstalledRoutes(ctx context.Context, a *cli.App, book jobs.Book, all []
 	for _, j := range all {
 		before := len(tested)
 		tested = unattended.AddRoutes(tested, routesToTest(a, book, j))
-		unattended.TestInstalled(ctx, a, tested[before:], unattended.TestMessage(jobSetup(j).Vault, j.Name), "holdfast config check --notify")
+		unattended.TestInstalled(ctx, a, tested[before:], unattended.TestMessage(jobSetup(j).Vault, j.Name), a.Sprintf("%v", remedy.Command{"config", "check", "--notify"}))
 	}
 }
 
@@ -307,9 +308,9 @@ func checkWithoutJobs(c *cobra.Command, a *cli.App, test bool) error {
 		err = unattended.SendTest(c.Context(), a, unattended.RoutesOf(s), unattended.TestMessage("", ""))
 	}
 	if err != nil {
-		return exit.WithHint(err, exit.Config, "correct "+f.Config+", then run holdfast config check")
+		return exit.WithRemedy(err, exit.Config, remedy.Stepf("correct %s, then run %v", f.Config, remedy.Command{"config", "check"}))
 	}
-	a.Say("[notify] is valid; the file has no job, so requests to delete reach it only through a watch: holdfast watch install")
+	a.Say("[notify] is valid; the file has no job, so requests to delete reach it only through a watch: %v", remedy.Command{"watch", "install"})
 	return nil
 }
 

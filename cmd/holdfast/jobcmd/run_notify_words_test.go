@@ -23,10 +23,10 @@ func TestFailureIsWordedForTheOwner(t *testing.T) {
 		"too few of the vault's operators can take a backup": errors.Join(lost...),
 		"the dump has failed":                                errors.New("the dump has failed"),
 	} {
-		if text := failureText(err, false); !strings.HasPrefix(text, begin) || len(text) > 300 {
+		if text := failureText(err, false); !strings.HasPrefix(text.String(), begin) || len(text.String()) > 300 {
 			t.Errorf("%q", text)
 		}
-		if text := failureText(err, true); situation.SpeaksOfNetwork(text) {
+		if text := failureText(err, true); situation.SpeaksOfNetwork(text.String()) {
 			t.Errorf("the owner of a store reads %q", text)
 		}
 	}

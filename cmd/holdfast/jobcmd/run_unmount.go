@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/cmd/holdfast/watchcmd"
 	"holdfast/health/situation"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/jobs"
 )
@@ -200,9 +201,9 @@ func (d *jobDisks) explain(err error) error {
 	case failed.Name != jobs.After && failed.Name != jobs.Unmount:
 		return err
 	case d.hasFreed:
-		return cli.MoreHint{Err: err, Text: "a disk cannot be unmounted while a gateway, the page or another program uses the store"}
+		return cli.MoreHint{Err: err, Step: remedy.Stepf("a disk cannot be unmounted while a gateway, the page or another program uses the store")}
 	case failed.Name == jobs.After:
-		return cli.MoreHint{Err: err, Text: "if it unmounts the store's disk, " + moveToUnmount(d.job)}
+		return cli.MoreHint{Err: err, Step: remedy.Stepf("if it unmounts the store's disk, %s", moveToUnmount(d.job))}
 	}
 	return err
 }

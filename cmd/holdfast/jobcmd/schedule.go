@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )
@@ -55,7 +56,7 @@ func scheduleList(a *cli.App) *cobra.Command {
 
 func listJobs(a *cli.App, all []jobs.State) {
 	if len(all) == 0 {
-		a.Say("no job has run or is installed on this machine; next: holdfast schedule install")
+		a.Say("no job has run or is installed on this machine; next: %v", remedy.Command{"schedule", "install"})
 	}
 	if !a.JSON {
 		announce.PrintJobs(a, all)
@@ -142,7 +143,7 @@ func scheduleRemove(a *cli.App) *cobra.Command {
 			}
 			for _, name := range names {
 				if _, known := f.book.State(name, a.Clock()); !known {
-					return exit.WithHint(fmt.Errorf("job %q is not installed and has not run", name), exit.Usage, "holdfast schedule list shows the jobs")
+					return exit.WithRemedy(fmt.Errorf("job %q is not installed and has not run", name), exit.Usage, remedy.Stepf("%v shows the jobs", remedy.Command{"schedule", "list"}))
 				}
 			}
 			for _, s := range f.book.Look(a.Clock()) {

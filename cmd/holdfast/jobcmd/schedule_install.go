@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
@@ -189,14 +190,14 @@ func recordTimer(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, f 
 	if a.JSON {
 		a.Emit(installMessage{j.Name, t.Scheduler, j.Schedule.String(), cli.Time(next)})
 	}
-	a.Say("job %s is due next at %s; to try it now: holdfast run %s", j.Name, typed.FormatTime(next), j.Name)
+	a.Say("job %s is due next at %s; to try it now: %v", j.Name, typed.FormatTime(next), remedy.Command{"run", j.Name})
 	return nil
 }
 
 func warnWithoutRoute(a *cli.App, all []jobs.Job) {
 	for _, j := range all {
 		if n := j.Notify(); n.Exec+n.Webhook+n.PingFailure+j.Value("notify.ping-success") == "" && len(n.Mail) == 0 {
-			a.WarnAs(messages.WarnNoRoute, "job %s has no notify route: its failures show only in holdfast status and holdfast watch", j.Name)
+			a.WarnAs(messages.WarnNoRoute, "job %s has no notify route: its failures show only in %v and %v", j.Name, remedy.Command{"status"}, remedy.Command{"watch"})
 		}
 	}
 }

@@ -78,7 +78,7 @@ func remainingTrouble(ctx context.Context) error {
 	}
 	for _, t := range timeralarm.Find(ctx, h.Dir) {
 		if c := t.Concern(); c.NeedsPerson() {
-			return exit.WithHint(errors.New(c.Subject), exit.Failed, c.Next)
+			return exit.WithRemedy(errors.New(c.Subject), exit.Failed, c.Plan()...)
 		}
 	}
 	return nil

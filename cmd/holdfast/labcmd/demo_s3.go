@@ -10,6 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/servecmd"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/system/sockets"
 	"holdfast/testnet"
@@ -56,9 +57,9 @@ func demoS3(ctx context.Context, a *cli.App, listen string) (err error) {
 	if a.JSON {
 		a.Emit(m)
 	} else {
-		a.Printf("# for commands such as holdfast bucket rewind, and to kill a node:\n")
+		a.Printf("# for commands such as %v, and to kill a node:\n", remedy.Command{"bucket", "rewind"})
 		a.Printf("export %s=%s\nexport %s=%s\n", cli.EnvHome, shell.Quote(m.Home), cli.EnvCache, shell.Quote(m.Cache))
-		a.Printf("# holdfast testnet break kill node-1 --dir %s\n", shell.Quote(m.Network))
+		a.Printf("# %v kill node-1 --dir %s\n", remedy.Command{"testnet", "break"}, shell.Quote(m.Network))
 	}
 	return serve(ctx, a)
 }

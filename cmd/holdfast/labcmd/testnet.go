@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/testnet"
 )
 
@@ -50,7 +51,7 @@ func testnetUp(a *cli.App) *cobra.Command {
 				a.Emit(upMessage{Dir: n.Dir(), Network: n.Name(), Nodes: n.Names(), Bootstrap: n.Bootstrap(), BootstrapFile: n.BootstrapFile()})
 			} else {
 				a.Printf("network %s is ready: %d nodes\nbootstrap %s\n", n.Name(), len(n.Names()), cli.FileName(n.BootstrapFile()))
-				a.Say("next: holdfast vault create shop --bootstrap %s", n.BootstrapFile())
+				a.Say("next: %v", remedy.Command{"vault", "create", "shop", "--bootstrap", n.BootstrapFile()})
 			}
 			if show {
 				return showNetwork(c.Context(), a, n.Dir())

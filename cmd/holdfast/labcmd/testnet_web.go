@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/remedy"
 	"holdfast/testnet"
 	"holdfast/testnet/dashboard"
 )
@@ -39,7 +40,7 @@ func showNetwork(ctx context.Context, a *cli.App, dir string) error {
 		a.Emit(webMessage{s.URL()})
 	} else {
 		a.Printf("%s\n", s.URL())
-		a.Say("open this address in a browser on this machine; Ctrl-C stops only the page; to stop the nodes: holdfast testnet down --dir %s", dir)
+		a.Say("open this address in a browser on this machine; Ctrl-C stops only the page; to stop the nodes: %v", remedy.Command{"testnet", "down", "--dir", dir})
 	}
 	return s.Serve(ctx)
 }

@@ -2,7 +2,6 @@ package networkcmd
 
 import (
 	"context"
-	"fmt"
 
 	"holdfast/app/messages"
 	"holdfast/app/site"
@@ -27,23 +26,23 @@ func admissionFindings(o admission.Overview, self ident.PublicKey) (found []back
 	for _, op := range o.Unseated {
 		found = append(found, backupwatch.Finding{
 			Text: op.Name + " has lost its votes in the vaults, and does not answer",
-			Next: fmt.Sprintf("if %s is gone for good, each operator runs: %s", op.Name, remedy.Command{"network", "remove", op.Key.Short()}),
+			Next: remedy.Stepf("if %s is gone for good, each operator runs: %v", op.Name, remedy.Command{"network", "remove", op.Key.Short()}),
 		})
 	}
 	return found
 }
 
 // nextForAdmission returns what an operator can do for a server that waits; empty if nothing.
-func nextForAdmission(w admission.Waiting, self ident.PublicKey) string {
+func nextForAdmission(w admission.Waiting, self ident.PublicKey) remedy.Remedy {
 	switch {
 	case w.Lacking == 0:
-		return ""
+		return remedy.Remedy{}
 	case w.Server.Operator == self:
-		return fmt.Sprintf("read your server's fingerprint %s to them; each then runs: %s", w.Server.Fingerprint(), admitLine(w))
+		return remedy.Stepf("read your server's fingerprint %s to them; each then runs: %v", w.Server.Fingerprint(), admitLine(w))
 	case w.Awaits(self):
-		return fmt.Sprintf("ask %s for its server's fingerprint, and run: %s", w.Server.Name, admitLine(w))
+		return remedy.Stepf("ask %s for its server's fingerprint, and run: %v", w.Server.Name, admitLine(w))
 	}
-	return fmt.Sprintf("each of those that are missing runs: %s", admitLine(w))
+	return remedy.Stepf("each of those that are missing runs: %v", admitLine(w))
 }
 
 // printOwnServer shows what another operator compares before it admits this machine's server.
@@ -59,7 +58,7 @@ func printOwnServer(a *cli.App, v site.View) {
 func sayWhoAdmits(ctx context.Context, a *cli.App, s site.Site, name string) {
 	o, _ := s.Admissions(ctx) // the invitation stands, and network status says it later
 	if o.Following {
-		a.Say("the vaults use it once it has joined, and %d of %s have run: %s", o.Quorum, admission.Names(o.Deciders), remedy.Command{"network", "admit", name})
+		a.Say("the vaults use it once it has joined, and %d of %s have run: %v", o.Quorum, admission.Names(o.Deciders), remedy.Command{"network", "admit", name})
 	}
 }
 
@@ -67,7 +66,7 @@ func sayWhoAdmits(ctx context.Context, a *cli.App, s site.Site, name string) {
 func sayAwaited(ctx context.Context, a *cli.App, s site.Site, self ident.PublicKey) {
 	o, _ := s.Admissions(ctx) // it has joined, and network status says it later
 	if w, waits := o.Of(self); waits && w.Lacking > 0 {
-		a.Say("%s; %s", w.Text(), nextForAdmission(w, self))
+		a.Say("%s; %v", w.Text(), nextForAdmission(w, self))
 	}
 }
 

@@ -58,7 +58,7 @@ func (c *admitCommand) run(ctx context.Context, ref string) error {
 	}
 	found, err := node.FindServer(ctx, here.Dir, ref)
 	if errors.Is(err, admission.ErrNoServer) {
-		return exit.WithHint(err, exit.Network, "run the same command again when its node runs; holdfast network status shows that")
+		return exit.WithRemedy(err, exit.Network, remedy.Stepf("run the same command again when its node runs; %v shows that", remedy.Command{"network", "status"}))
 	}
 	if err != nil {
 		return orderRefused(here, err)
@@ -81,8 +81,8 @@ func (c *admitCommand) confirm(ctx context.Context, here site.Site, ref string, 
 		return err
 	}
 	_, isRepeated := book.Admits(found.Server)
-	withFingerprint := fmt.Sprintf("ask %s for the fingerprint that holdfast network status shows there, and run: %s",
-		name, remedy.Command{"network", "admit", ref, "--fingerprint", "FINGERPRINT"})
+	withFingerprint := remedy.Stepf("ask %s for the fingerprint that %v shows there, and run: %v",
+		name, remedy.Command{"network", "status"}, remedy.Command{"network", "admit", ref, "--fingerprint", "FINGERPRINT"})
 	switch {
 	case c.fingerprint != "" && lettersOf(c.fingerprint) != lettersOf(fingerprint):
 		return exit.WithHint(fmt.Errorf("%s is not admitted: its server has another fingerprint", name), exit.Forbidden,
@@ -90,11 +90,11 @@ func (c *admitCommand) confirm(ctx context.Context, here site.Site, ref string, 
 	case c.fingerprint != "", isRepeated:
 		return nil
 	case c.yes && found.HadAnother:
-		return exit.WithHint(fmt.Errorf("%s is not admitted: that name has had another server, so --yes is not enough", name), exit.Usage, withFingerprint)
+		return exit.WithRemedy(fmt.Errorf("%s is not admitted: that name has had another server, so --yes is not enough", name), exit.Usage, withFingerprint)
 	case c.yes:
 		return nil
 	case c.JSON || !c.CanAsk():
-		return exit.WithHint(fmt.Errorf("%s is not admitted: its fingerprint is not confirmed", name), exit.Usage, withFingerprint)
+		return exit.WithRemedy(fmt.Errorf("%s is not admitted: its fingerprint is not confirmed", name), exit.Usage, withFingerprint)
 	}
 	return c.ask(ctx, found)
 }
@@ -131,13 +131,14 @@ func (c *admitCommand) printAdmitted(ctx context.Context, here site.Site, s ledg
 	c.Printf("admitted %s, fingerprint %s\n", visible.Name(s.Name), s.Fingerprint())
 	switch {
 	case err != nil:
-		c.Say("holdfast network status shows whose admission is still missing")
+		c.Say("%v shows whose admission is still missing", remedy.Command{"network", "status"})
 	case waits && w.Lacking > 0:
-		c.Say("%s; the command is: %s", w.Text(), admitLine(w))
+		c.Say("%s; the command is: %v", w.Text(), admitLine(w))
 	case waits:
 		c.Say("%s", w.Text())
 	case !overview.Following:
-		c.Say("no vault here follows its operators yet; an owner allows that with: holdfast vault change --absent-after 30d --phrase-file KIT")
+		c.Say("no vault here follows its operators yet; an owner allows that with: %v",
+			remedy.Command{"vault", "change", "--absent-after", "30d", "--phrase-file", "KIT"})
 	}
 }
 

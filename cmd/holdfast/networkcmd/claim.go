@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/network"
 )
 
@@ -80,7 +81,8 @@ func sayUnclaimed(a *cli.App, l *network.List, self ident.PublicKey) bool {
 		}
 	}
 	if len(due) > 0 {
-		a.Warn("vault %s is not claimed for this machine's participant, so its backups stop when the earlier one is removed; run: holdfast network claim --phrase-file KIT", prose.Some(due))
+		a.Warn("vault %s is not claimed for this machine's participant, so its backups stop when the earlier one is removed; run: %v",
+			prose.Some(due), remedy.Command{"network", "claim", "--phrase-file", "KIT"})
 	}
 	return len(due) > 0
 }

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/node/nodeconfig"
 	"holdfast/p2p"
@@ -52,10 +53,10 @@ func networkCreate(a *cli.App) *cobra.Command {
 				a.Warn("a network whose name begins with test- relaxes the waiting times that protect backups")
 			}
 			if needsHostName(e.Config) {
-				a.Say("while only this node has an open port, the others cannot find it after a change of its address; " +
-					"to prevent that, give it a host name: holdfast node hostname NAME")
+				a.Say("while only this node has an open port, the others cannot find it after a change of its address; to prevent that, give it a host name: %v",
+					remedy.Command{"node", "hostname", "NAME"})
 			}
-			a.Say("next: %sholdfast network invite NAME", startFirst(e))
+			a.Say("next: %vholdfast network invite NAME", startFirst(e))
 			return nil
 		},
 	}

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node/peers"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
@@ -31,15 +32,16 @@ func printEntered(a *cli.App, kind string, e site.Entered, o *offerFlags) {
 	case e.Again:
 		a.Warn("the node exists, and goes on offering %s; to change that, set capacity in its node.toml", size)
 	default:
-		a.WarnAs(messages.WarnLittleRoom, "the disk of %s has no room for %s, so the node offers %s; to add a disk: holdfast node volume add PATH --size SIZE", o.dir, o.size, size)
+		a.WarnAs(messages.WarnLittleRoom, "the disk of %s has no room for %s, so the node offers %s; to add a disk: %v",
+			o.dir, o.size, size, remedy.Command{"node", "volume", "add", "PATH", "--size", "SIZE"})
 	}
 	if e.Running != nil {
-		if advice := reachAdvice(*e.Running); advice != "" {
-			a.WarnAs(messages.WarnNodeUnreached, "%s", advice)
+		if advice := reachAdvice(*e.Running); !advice.IsZero() {
+			a.WarnAs(messages.WarnNodeUnreached, "%v", advice)
 		}
 	}
 	if (site.Site{Dir: o.dir}).KeysState() != site.KeysCurrent {
-		a.Say("save the node's keys on a USB stick, so that it can be rebuilt if this machine is lost: %s", thisnode.HintSaveKeys)
+		a.Say("save the node's keys on a USB stick, so that it can be rebuilt if this machine is lost: %v", thisnode.HintSaveKeys())
 	}
 }
 
@@ -86,8 +88,8 @@ func enteredMessageOf(kind string, e site.Entered, o *offerFlags) messages.Enter
 }
 
 // startFirst is the step before any other while the node does not run.
-func startFirst(e site.Entered) string {
-	return prose.Mark(e.Self.Operator && e.Running == nil, "start the node with holdfast node run; then ")
+func startFirst(e site.Entered) remedy.Remedy {
+	return remedy.Stepf("start the node with %v; then ", remedy.Command{"node", "run"}).OnlyIf(e.Self.Operator && e.Running == nil)
 }
 
 func relaysOf(r site.Reach) (names []string) {
@@ -114,25 +116,26 @@ func reachVerdict(r site.Reach) string {
 }
 
 // reachAdvice is empty if there is nothing to do.
-func reachAdvice(r site.Reach) string {
+func reachAdvice(r site.Reach) remedy.Remedy {
 	port := "the node's port"
 	if ports, _ := p2p.ListenPorts(peers.BareAddrs(r.Addrs)); len(ports) > 0 {
 		port = fmt.Sprintf("TCP port %d", ports[0])
 	}
 	switch state, scope := wayin.State(r.State), site.ScopeOf(r.Addrs); {
 	case state == wayin.Open, state == wayin.Relayed:
-		return ""
+		return remedy.Remedy{}
 	case scope == site.Machine:
-		return `the node listens only on loopback, so no other machine can reach it; set listen = ["/ip4/0.0.0.0/tcp/4710"] in node.toml, and restart it`
+		return remedy.Stepf("the node listens only on loopback, so no other machine can reach it; set listen = [\"/ip4/0.0.0.0/tcp/4710\"] in node.toml, and restart it")
 	case r.Alone && scope == site.Local:
-		return "this machine seems to be behind a router (NAT), and the first node needs an open port: unless all participants share this local network or a VPN, " +
-			"forward " + port + " to this machine, set announce in node.toml to the router's public address, and restart the node"
+		return remedy.Stepf("this machine seems to be behind a router (NAT), and the first node needs an open port: unless all participants share this local network or a VPN, forward %s to this machine, set announce in node.toml to the router's public address, and restart the node",
+			port)
 	case r.Alone:
-		return ""
+		return remedy.Remedy{}
 	case state == wayin.Unknown:
-		return "the other nodes do not answer yet; holdfast node doctor looks for the cause"
+		return remedy.Stepf("the other nodes do not answer yet; %v looks for the cause", remedy.Command{"node", "doctor"})
 	}
-	return "open " + port + " in the firewall and forward it in the router, or ask an operator with an open port to keep its node running as a relay; holdfast node doctor tries again"
+	return remedy.Stepf("open %s in the firewall and forward it in the router, or ask an operator with an open port to keep its node running as a relay; %v tries again",
+		port, remedy.Command{"node", "doctor"})
 }
 
 func roleOf(p network.Participant) string {

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/node/participants"
 )
@@ -49,7 +50,7 @@ func networkInvite(a *cli.App) *cobra.Command {
 			if !t.Merchant && !isLoneStore(s) {
 				sayWhoAdmits(c.Context(), a, s, t.Name)
 			}
-			return a.Written(nil, "free disk space and run the same command again")
+			return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 		},
 	}
 	thisnode.DirFlag(c, &dir)
@@ -95,7 +96,8 @@ func printInvitation(a *cli.App, s site.Site, t participants.Terms, inv site.Inv
 	case inv.Scope == site.Machine:
 		a.WarnAs(messages.WarnOnlyThisMachine, "the invitation works only on this machine: the node listens on loopback; change listen in node.toml, restart the node, and invite again")
 	case inv.Shut:
-		a.WarnAs(messages.WarnNodeUnreached, "other nodes cannot reach this one, so the invitation will probably fail; run holdfast node doctor, or ask another operator to invite")
+		a.WarnAs(messages.WarnNodeUnreached, "other nodes cannot reach this one, so the invitation will probably fail; run %v, or ask another operator to invite",
+			remedy.Command{"node", "doctor"})
 	case inv.Scope == site.Local:
 		a.WarnAs(messages.WarnOnlyLocalNetwork, "the invitation works only in this local network or VPN: the node has no public address and no relay with one; "+
 			"for others, forward its port, set announce in node.toml, restart the node, and invite again")
@@ -104,12 +106,12 @@ func printInvitation(a *cli.App, s site.Site, t participants.Terms, inv site.Inv
 		a.WarnAs(messages.WarnNoQuota, "without --quota, this merchant may fill all nodes")
 	}
 	for _, p := range inv.SameName {
-		a.WarnAs(messages.WarnNameTaken, "%s takes part already%s; if its keys are lost, let the new one claim its vaults, and then run: holdfast network remove %s",
-			p.Name, prose.Mark(p.Operator, "; another server of it joins with --operator FILE, and a lost node comes back without an invitation by holdfast node resume --saved-keys FILE"), p.Fingerprint())
+		a.WarnAs(messages.WarnNameTaken, "%s takes part already%s; if its keys are lost, let the new one claim its vaults, and then run: %v",
+			p.Name, prose.Mark(p.Operator, "; another server of it joins with --operator FILE, and a lost node comes back without an invitation by holdfast node resume --saved-keys FILE"), remedy.Command{"network", "remove", p.Fingerprint()})
 	}
 	a.Say("send this line to %s alone; it works once, until %s, while this node runs", t.Name, typed.FormatTime(inv.Expires))
-	a.Say("they run: holdfast network join CODE%s", prose.Mark(!t.Merchant, " --offer 500GB"))
+	a.Say("they run: %v", remedy.Command{"network", "join", "CODE"}.WithIf(!t.Merchant, "--offer", "500GB"))
 	if !t.Merchant && isLoneStore(s) {
-		a.Say("a network needs three others; one friend can keep a whole copy instead, with holdfast offsite keep DIR --offer SIZE")
+		a.Say("a network needs three others; one friend can keep a whole copy instead, with %v", remedy.Command{"offsite", "keep", "DIR", "--offer", "SIZE"})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node/participants"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/invitation"
@@ -97,7 +98,7 @@ func runJoin(ctx context.Context, a *cli.App, s site.Site, inv invitation.Networ
 		sayAwaited(ctx, a, s, e.Self.Key)
 	}
 	if !sayUnclaimed(a, e.List, e.Self.Key) {
-		a.Say("next: %sholdfast network status; to back up this machine: holdfast setup PATH", startFirst(e))
+		a.Say("next: %vholdfast network status; to back up this machine: %v", startFirst(e), remedy.Command{"setup", "PATH"})
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node/nodehost"
 	"holdfast/p2p"
 	"holdfast/p2p/network/invitation"
@@ -39,7 +40,7 @@ func networkMend(a *cli.App) *cobra.Command {
 			}
 			e, err := readLine(c.Context(), a, args, "paste the line and press Enter")
 			if errors.Is(err, invitation.ErrNone) {
-				return exit.WithHint(err, exit.Usage, "give the line that holdfast node address has printed on the node that has moved")
+				return exit.WithRemedy(err, exit.Usage, remedy.Stepf("give the line that %v has printed on the node that has moved", remedy.Command{"node", "address"}))
 			}
 			if err != nil {
 				return err
@@ -55,12 +56,13 @@ func networkMend(a *cli.App) *cobra.Command {
 				}
 			}
 			if errors.Is(err, site.ErrUnknownNode) {
-				return exit.WithHint(err, exit.NoVault, prose.Mark(nodehost.Installed() && os.Geteuid() != 0,
-					"for the package's node, run the command with sudo; ")+"on a new machine, run: holdfast recover --bootstrap LINE")
+				return exit.WithRemedy(err, exit.NoVault,
+					remedy.Stepf("%son a new machine, run: %v", prose.Mark(nodehost.Installed() && os.Geteuid() != 0,
+						"for the package's node, run the command with sudo; "), remedy.Command{"recover", "--bootstrap", "LINE"}))
 			}
 			if errors.Is(err, p2p.ErrUnreachable) {
-				return exit.WithHint(err, exit.Network, "ask its operator whether the node runs and its port is open; "+
-					"behind a router, the line needs the router's new address: holdfast node address IP")
+				return exit.WithRemedy(err, exit.Network,
+					remedy.Stepf("ask its operator whether the node runs and its port is open; behind a router, the line needs the router's new address: %v", remedy.Command{"node", "address", "IP"}))
 			}
 			if err != nil {
 				return err

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/nodeconfig"
 	"holdfast/p2p/network"
@@ -39,16 +40,16 @@ func siteOf(dir string) (site.Site, error) {
 func orderRefused(s site.Site, err error) error {
 	switch {
 	case errors.Is(err, network.ErrStranger):
-		return exit.WithHint(err, exit.Usage, "holdfast network status lists the participants")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("%v lists the participants", remedy.Command{"network", "status"}))
 	case errors.Is(err, network.ErrRemoved):
-		return exit.WithHint(err, exit.NoRight, "a removal is final; holdfast network status shows who still takes part, and can invite")
+		return exit.WithRemedy(err, exit.NoRight, remedy.Stepf("a removal is final; %v shows who still takes part, and can invite", remedy.Command{"network", "status"}))
 	case !errors.Is(err, nodeconfig.ErrNoNode) && !errors.Is(err, node.ErrNotRunning):
 		return err
 	}
 	if n, none := pass.Open(s.Home); none == nil && n.List != nil {
 		if self, ok := n.List.Participant(n.Self); ok && !self.Operator {
-			return exit.WithHint(errors.New("only operators invite, admit and vote, and this machine takes part as a merchant"), exit.NoRight,
-				"ask one of the operators that holdfast network status lists")
+			return exit.WithRemedy(errors.New("only operators invite, admit and vote, and this machine takes part as a merchant"), exit.NoRight,
+				remedy.Stepf("ask one of the operators that %v lists", remedy.Command{"network", "status"}))
 		}
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
@@ -122,9 +123,9 @@ func (o *offerFlags) finishMail(a *cli.App, e site.Entered) error {
 		return nil
 	case e.Config.Notify.MailGuardians && o.mail.Address == "":
 	case o.mail.Address == "":
-		a.Say("to get the node's alarms by mail, and to let it warn guardians: %s", thisnode.HintMail)
+		a.Say("to get the node's alarms by mail, and to let it warn guardians: %v", thisnode.HintMail())
 	case e.Again:
-		a.Say("a node that was running takes up its mail after: holdfast node restart")
+		a.Say("a node that was running takes up its mail after: %v", remedy.Command{"node", "restart"})
 	}
 	return o.saveMail()
 }

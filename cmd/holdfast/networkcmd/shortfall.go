@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/network"
 	"holdfast/p2p/networkrpc"
 )
@@ -36,6 +37,6 @@ func shortfallOf(operators []network.Participant, target network.Participant, re
 
 func (s shortfall) explain(a *cli.App, target network.Participant) {
 	a.Say("only %s can vote, since there is no answer from %s", prose.Plural(s.voters, "operator"), prose.Some(s.silent))
-	a.Say("unless those come back, the removal needs %s; invite each with holdfast network invite NAME, and have all run: holdfast network remove %s",
-		prose.Plural(s.newcomers, "more operator"), target.Fingerprint())
+	a.Say("unless those come back, the removal needs %s; invite each with %v, and have all run: %v",
+		prose.Plural(s.newcomers, "more operator"), remedy.Command{"network", "invite", "NAME"}, remedy.Command{"network", "remove", target.Fingerprint()})
 }

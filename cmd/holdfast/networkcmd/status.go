@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/health"
+	"holdfast/internal/remedy"
 	"holdfast/node/backupwatch"
 	"holdfast/node/netstatus"
 	"holdfast/p2p/network/pass"
@@ -94,12 +95,13 @@ func (s *statusCommand) run(ctx context.Context) error {
 	}
 	sayUnclaimed(s.App, l.List, l.Self)
 	if len(l.Bootstrap) == 0 {
-		return exit.WithHint(fmt.Errorf("no node of network %s answers, so this list may be out of date", l.List.Name()), exit.Network,
-			"check this machine's connection; if it has a node, see holdfast node status; "+
-				"if a node has a new address, paste its line into holdfast network mend")
+		return exit.WithRemedy(fmt.Errorf("no node of network %s answers, so this list may be out of date", l.List.Name()), exit.Network,
+			remedy.Stepf("check this machine's connection"),
+			remedy.Stepf("see %v", remedy.Command{"node", "status"}).When("if it has a node"),
+			remedy.Stepf("paste its line into %v", remedy.Command{"network", "mend"}).When("if a node has a new address"))
 	}
 	if l.Entrance != "" {
-		s.Say("%s; %s", health.EntranceText(l.Entrance), health.HintHostName)
+		s.Say("%s; %v", health.EntranceText(l.Entrance), health.HintHostName())
 	}
 	return s.conclude(l.verdict)
 }
@@ -107,13 +109,13 @@ func (s *statusCommand) run(ctx context.Context) error {
 // conclude prints the next steps, or fails with the first if the exit code is asked for.
 func (s *statusCommand) conclude(verdict []backupwatch.Finding) error {
 	if worst := verdict[0]; s.exitCode && worst.NeedsPerson {
-		return exit.WithHint(fmt.Errorf("the network needs attention: %s", worst.Text), exit.Attention, worst.Next)
+		return exit.WithRemedy(fmt.Errorf("the network needs attention: %s", worst.Text), exit.Attention, worst.Next)
 	}
 	said := ""
 	for _, f := range verdict {
-		if f.Next != "" && f.Next != said {
-			s.Say("%s", f.Next)
-			said = f.Next
+		if !f.Next.IsZero() && f.Next.String() != said {
+			s.Say("%v", f.Next)
+			said = f.Next.String()
 		}
 	}
 	return nil

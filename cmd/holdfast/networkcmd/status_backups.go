@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/backupwatch"
 	"holdfast/node/netstatus"
@@ -22,10 +23,10 @@ func askBackups(ctx context.Context, dir string, wait time.Duration) (*backupwat
 	defer cancel()
 	status, err := node.Ask(ctx, dir)
 	if err != nil {
-		return nil, []backupwatch.Finding{{Text: "no backups are shown, since your node does not answer", NeedsPerson: true, Next: netstatus.HintOwnNode}}
+		return nil, []backupwatch.Finding{{Text: "no backups are shown, since your node does not answer", NeedsPerson: true, Next: netstatus.HintOwnNode()}}
 	}
 	if status.Backups == nil {
-		const next = "if you have upgraded holdfast, restart your node; otherwise see: holdfast node status"
+		next := remedy.Stepf("if you have upgraded holdfast, restart your node; otherwise see: %v", remedy.Command{"node", "status"})
 		return nil, []backupwatch.Finding{{Text: "your node does not report on backups", NeedsPerson: true, Next: next}}
 	}
 	if status.Backups.HasElsewhere() {

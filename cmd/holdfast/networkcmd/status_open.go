@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/netstatus"
 	"holdfast/p2p/network"
@@ -32,7 +33,7 @@ func (s *statusCommand) runOpen(ctx context.Context) error {
 	verdict := netstatus.Verdict(rows, v.Backups.Findings())
 	for i, f := range verdict {
 		if !f.NeedsPerson { // an open network has no invitations
-			verdict[i].Next = ""
+			verdict[i].Next = remedy.Remedy{}
 		}
 	}
 	own := here.Server()
@@ -51,8 +52,8 @@ func (s *statusCommand) runOpen(ctx context.Context) error {
 		printBackups(s.App, v.Backups, c.Reachable() < c.Operators)
 	}
 	if c.Reachable() == 0 {
-		return exit.WithHint(fmt.Errorf("no node of network %s answers", v.Name), exit.Network,
-			"check this machine's connection"+prose.Mark(v.HasNode, ", and its node: holdfast node status"))
+		return exit.WithRemedy(fmt.Errorf("no node of network %s answers", v.Name), exit.Network,
+			remedy.Stepf("check this machine's connection%v", remedy.Stepf(", and its node: %v", remedy.Command{"node", "status"}).OnlyIf(v.HasNode)))
 	}
 	return s.conclude(verdict)
 }

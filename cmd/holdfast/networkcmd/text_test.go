@@ -62,7 +62,7 @@ func TestReachInWords(t *testing.T) {
 	} {
 		status := node.ReachStatus{State: c.state, Relays: []node.RelayStatus{{Operator: "bakery"}, {Operator: "books"}}}
 		r := site.Reach{ReachStatus: status, Alone: c.alone, Addrs: []string{c.addr}}
-		if verdict, advice := reachVerdict(r), reachAdvice(r); !strings.Contains(verdict, c.verdict) || !strings.Contains(advice, c.advice) || c.advice == "" && advice != "" {
+		if verdict, advice := reachVerdict(r), reachAdvice(r); !strings.Contains(verdict, c.verdict) || !strings.Contains(advice.String(), c.advice) || c.advice == "" && !advice.IsZero() {
 			t.Errorf("%+v: %q, %q", c, verdict, advice)
 		}
 	}

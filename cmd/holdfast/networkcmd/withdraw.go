@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/node"
 	"holdfast/p2p/network"
@@ -37,7 +38,7 @@ func withdrawInvitations(ctx context.Context, a *cli.App, dir, name string) erro
 		a.Printf("withdrew %s for %s\n", prose.Plural(w.Count, "invitation"), name)
 	}
 	for _, p := range w.SameName {
-		a.Warn("%s takes part already, by another invitation; to vote for its removal, run: holdfast network remove %s", p.Name, p.Fingerprint())
+		a.Warn("%s takes part already, by another invitation; to vote for its removal, run: %v", p.Name, remedy.Command{"network", "remove", p.Fingerprint()})
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/drain"
 	"holdfast/node/policy"
@@ -52,9 +53,9 @@ func (p drainDownTo) start(ctx context.Context) error {
 	case err != nil:
 		return err
 	case s.State == node.StateDraining || s.Drain != nil:
-		return exit.WithHint(errDrainsWholly, exit.Failed, "to keep a part, first run holdfast node drain --cancel")
+		return exit.WithRemedy(errDrainsWholly, exit.Failed, remedy.Stepf("to keep a part, first run %v", remedy.Command{"node", "drain", "--cancel"}))
 	case s.State == node.StateAway:
-		return exit.WithHint(errors.New("the node has announced an absence"), exit.Failed, "end it first: holdfast node resume")
+		return exit.WithRemedy(errors.New("the node has announced an absence"), exit.Failed, remedy.Stepf("end it first: %v", remedy.Command{"node", "resume"}))
 	}
 	d := s.PartialDrain
 	isUnderWay := d != nil && !d.Done && d.DownTo == p.size
@@ -63,7 +64,7 @@ func (p drainDownTo) start(ctx context.Context) error {
 	}
 	f, err := node.ForecastDrain(ctx, p.Dir, p.size)
 	if errors.Is(err, node.ErrNotReady) && s.Version != node.Version() {
-		return exit.WithHint(err, exit.Failed, "the running node is of another version; restart it: holdfast node restart")
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("the running node is of another version; restart it: %v", remedy.Command{"node", "restart"}))
 	}
 	if err != nil {
 		return err
@@ -110,14 +111,14 @@ func (p drainDownTo) follow(ctx context.Context, since time.Time) error {
 		isOurs := d != nil && d.Since.Equal(since)
 		switch {
 		case errors.Is(err, node.ErrNotRunning):
-			return exit.WithHint(err, exit.Failed, "the drain continues when the node runs: holdfast node run")
+			return exit.WithRemedy(err, exit.Failed, remedy.Stepf("the drain continues when the node runs: %v", remedy.Command{"node", "run"}))
 		case err != nil && ctx.Err() == nil && !errors.Is(err, node.ErrSilent):
 			return err
 		case err != nil:
 		case !isOurs && hasBegun:
-			return exit.WithHint(errors.New("the drain was cancelled or replaced"), exit.Failed, "holdfast node status shows what the node does now")
+			return exit.WithRemedy(errors.New("the drain was cancelled or replaced"), exit.Failed, remedy.Stepf("%v shows what the node does now", remedy.Command{"node", "status"}))
 		case !isOurs && time.Now().After(deadline):
-			return exit.WithHint(errors.New("the node has not begun the drain"), exit.Failed, "holdfast node status shows what keeps it")
+			return exit.WithRemedy(errors.New("the node has not begun the drain"), exit.Failed, remedy.Stepf("%v shows what keeps it", remedy.Command{"node", "status"}))
 		case !isOurs:
 		case d.Done || p.NoWait:
 			return p.end(*d)
@@ -127,7 +128,8 @@ func (p drainDownTo) follow(ctx context.Context, since time.Time) error {
 		}
 		select {
 		case <-ctx.Done():
-			return exit.WithHint(ctx.Err(), exit.Interrupted, "the drain continues; run the same command to follow it, or holdfast node drain --cancel to stop it")
+			return exit.WithRemedy(ctx.Err(), exit.Interrupted,
+				remedy.Stepf("the drain continues; run the same command to follow it, or %v to stop it", remedy.Command{"node", "drain", "--cancel"}))
 		case <-tick.C:
 		}
 	}
@@ -149,9 +151,10 @@ func (p drainDownTo) end(d drain.PartialStatus) error {
 	}
 	switch short := d.Needed - d.Moved; {
 	case !d.Done:
-		p.Say("follow it with holdfast node status")
+		p.Say("follow it with %v", remedy.Command{"node", "status"})
 	case short > 0 && d.Stalled:
-		return exit.WithHint(errStalled, exit.Failed, "ask the vaults' owners to run holdfast status, and check that the other nodes accept these vaults; then run this command again")
+		return exit.WithRemedy(errStalled, exit.Failed,
+			remedy.Stepf("ask the vaults' owners to run %v, and check that the other nodes accept these vaults; then run this command again", remedy.Command{"status"}))
 	case short > 0:
 		p.Say("the node keeps about %s, since no more can move", prose.FormatSize(d.DownTo+short))
 	}

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/evict"
 )
@@ -141,13 +142,13 @@ func (e *evictCommand) ask(ctx context.Context, vaults int) error {
 	if len(e.vaults) > 1 {
 		which = prose.Plural(vaults, "vault")
 	}
-	question, flags := "give 60 days' notice"+prose.Mark(len(e.vaults) > 1, " for "+which)+"?", ""
+	question := "give 60 days' notice" + prose.Mark(len(e.vaults) > 1, " for "+which) + "?"
 	if e.confirm {
-		question, flags = "give up this node's shards of "+which+"?", " --confirm"
+		question = "give up this node's shards of " + which + "?"
 	}
 	unchanged := errors.New("nothing was changed")
 	if !e.CanAsk() || e.JSON {
-		return exit.WithHint(unchanged, exit.Usage, "to go on, run "+e.again(flags+" --yes", e.vaults...))
+		return exit.WithRemedy(unchanged, exit.Usage, remedy.Stepf("to go on, run %v", e.again(e.vaults...).WithIf(e.confirm, "--confirm").With("--yes")))
 	}
 	answer, err := e.AskLine(ctx, question+" [y/N]")
 	if word := strings.ToLower(answer); err == nil && word != "y" && word != "yes" {
@@ -176,8 +177,12 @@ func (e *evictCommand) order(ctx context.Context, action evict.Action, vault ide
 }
 
 // again returns this command for some vaults, with other flags.
-func (e *evictCommand) again(flags string, vaults ...ident.CID) string {
-	return "holdfast node evict " + joined(vaults) + flags + dirFlag(e.dir)
+func (e *evictCommand) again(vaults ...ident.CID) remedy.Command {
+	line := remedy.Command{"node", "evict"}
+	for _, vault := range vaults {
+		line = line.With(vault.String())
+	}
+	return line
 }
 
 // explain gives the refusal for a vault its next step.
@@ -187,13 +192,13 @@ func (e *evictCommand) explain(err error, vault ident.CID) error {
 	}
 	switch {
 	case errors.Is(err, evict.ErrEarly):
-		return exit.WithHint(err, exit.Failed, "after that day, run "+e.again(" --confirm", e.vaults...))
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("after that day, run %v", e.again(e.vaults...).With("--confirm")))
 	case errors.Is(err, evict.ErrNoNotice):
-		return exit.WithHint(err, exit.Failed, "if the vault is abandoned, give notice: "+e.again("", vault))
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("if the vault is abandoned, give notice: %v", e.again(vault)))
 	case errors.Is(err, evict.ErrNoData):
-		return exit.WithHint(err, exit.Failed, "list the vaults with holdfast node usage"+dirFlag(e.dir))
+		return exit.WithRemedy(err, exit.Failed, listVaults())
 	case errors.Is(err, evict.ErrOwnStore):
-		return exit.WithHint(err, exit.Failed, "to free space in your own store, run holdfast store free")
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("to free space in your own store, run %v", remedy.Command{"store", "free"}))
 	}
 	return err
 }

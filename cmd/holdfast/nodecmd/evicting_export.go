@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/node/volume"
 	"holdfast/recovery/disks"
 	"holdfast/store/disk"
@@ -56,7 +56,7 @@ func newExportCommand(a *cli.App) *cobra.Command {
 
 func (e *exportCommand) run(ctx context.Context, args []string) error {
 	if len(args) == 0 || e.to == "" {
-		return exit.Usagef("a VAULT and --to are needed; list the vaults with holdfast node usage%s", dirFlag(e.dir))
+		return exit.WithRemedy(errors.New("a VAULT and --to are needed"), exit.Usage, listVaults())
 	}
 	if err := thisnode.NeedDir(e.dir); err != nil {
 		return err
@@ -107,7 +107,7 @@ func (e *exportCommand) check(set *disks.Set, vaults []ident.CID) error {
 	here := set.Vaults()
 	for _, vault := range vaults {
 		if !slices.Contains(here, vault) {
-			return exit.WithHint(fmt.Errorf("this node has nothing of vault %s", vault), exit.Failed, "list the vaults with holdfast node usage"+dirFlag(e.dir))
+			return exit.WithRemedy(fmt.Errorf("this node has nothing of vault %s", vault), exit.Failed, listVaults())
 		}
 	}
 	return nil
@@ -124,7 +124,7 @@ func (e *exportCommand) print(c disks.Copied) {
 		e.Say("the files that were there were not checked; if you doubt that disk, export to a new folder")
 	}
 	e.Say("the copy is encrypted, and is only this node's part; ask the vault's other holders to export theirs")
-	e.Say("with all parts in that folder, the owner runs: holdfast recover --offline --from %s --phrase-file KIT --target back", shell.Quote(e.to))
+	e.Say("with all parts in that folder, the owner runs: %v", remedy.Command{"recover", "--offline", "--from", e.to, "--phrase-file", "KIT", "--target", "back"})
 }
 
 // judge fails if the copy lacks anything that the node should have.

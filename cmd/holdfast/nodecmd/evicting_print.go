@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/node/backupwatch"
 	"holdfast/node/evict"
@@ -169,13 +170,13 @@ func (e *evictCommand) printStages(all []evict.Outcome) {
 		return
 	}
 	if len(due) > 0 {
-		e.Printf("next: %s\n", e.again(" --confirm", due...))
+		e.Printf("next: %v\n", e.again(due...).With("--confirm"))
 	}
 	if len(noticed) > 0 {
-		e.Printf("next: keep the node running, and after that day run:\n  %s\n", e.again(" --confirm", noticed...))
+		e.Printf("next: keep the node running, and after that day run:\n  %v\n", e.again(noticed...).With("--confirm"))
 	}
 	if len(evicted) > 0 {
-		e.Printf("to take the vault%s again:\n  %s\n", prose.Mark(len(evicted) > 1, "s"), e.again(" --cancel", evicted...))
+		e.Printf("to take the vault%s again:\n  %v\n", prose.Mark(len(evicted) > 1, "s"), e.again(evicted...).With("--cancel"))
 	}
 }
 
@@ -221,7 +222,7 @@ func (e *evictCommand) list(ctx context.Context) error {
 		show(m, heardText(r))
 	}
 	if listed == 0 {
-		e.Say("no vault is being evicted; list the vaults with holdfast node usage%s", dirFlag(e.dir))
+		e.Say("no vault is being evicted; list the vaults with %v", remedy.Command{"node", "usage"})
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package nodecmd
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -9,10 +10,9 @@ import (
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/node"
-	"holdfast/node/nodehost"
 )
 
 // This file holds how an operator names vaults: by the whole ID, or by the end of it that node usage prints.
@@ -45,7 +45,7 @@ func byEnd(known []ident.CID, arg, dir string) (ident.CID, error) {
 	found := slices.DeleteFunc(slices.Clone(known), func(v ident.CID) bool { return !strings.HasSuffix(v.String(), end) })
 	switch {
 	case len(end) < shortID || len(found) == 0:
-		return ident.CID{}, exit.Usagef("not the ID of a vault on this node: %.80q; list them with holdfast node usage%s", arg, dirFlag(dir))
+		return ident.CID{}, exit.WithRemedy(fmt.Errorf("not the ID of a vault on this node: %.80q", arg), exit.Usage, listVaults())
 	case len(found) > 1:
 		return ident.CID{}, exit.Usagef("%.80q is the end of several IDs, so give the whole one: %s", arg, joined(found))
 	}
@@ -79,9 +79,6 @@ func joined(vaults []ident.CID) string {
 	return strings.Join(ids, " ")
 }
 
-func dirFlag(dir string) string {
-	if nodehost.IsDefault(dir) {
-		return ""
-	}
-	return " --dir " + shell.Quote(dir)
+func listVaults() remedy.Remedy {
+	return remedy.Stepf("list the vaults with %v", remedy.Command{"node", "usage"})
 }

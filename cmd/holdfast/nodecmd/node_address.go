@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/sockets"
 	"holdfast/internal/typed"
 	"holdfast/p2p"
@@ -47,9 +48,9 @@ func nodeAddress(a *cli.App) *cobra.Command {
 			}
 			a.Say("the line names %s", strings.Join(at.Addrs, ", "))
 			if at.Unsure {
-				a.Say("if this machine's public address is not among them, look it up in the router, and run: holdfast node address IP")
+				a.Say("if this machine's public address is not among them, look it up in the router, and run: %v", remedy.Command{"node", "address", "IP"})
 			}
-			a.Say("send the line to the other operators, merchants and guardians; on each machine they run: holdfast network mend LINE")
+			a.Say("send the line to the other operators, merchants and guardians; on each machine they run: %v", remedy.Command{"network", "mend", "LINE"})
 			return nil
 		},
 	}
@@ -117,5 +118,5 @@ func printHostName(ctx context.Context, a *cli.App, name string) {
 		}
 		a.Say("it leads to %s now, which must be this machine's public address", strings.Join(addrs, ", "))
 	}
-	a.Say("kits that were printed earlier lack the name; to print one again: holdfast vault paper --phrase-file KIT")
+	a.Say("kits that were printed earlier lack the name; to print one again: %v", remedy.Command{"vault", "paper", "--phrase-file", "KIT"})
 }

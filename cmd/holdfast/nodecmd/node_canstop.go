@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/drain"
 )
@@ -72,10 +73,11 @@ func PrintCanStop(a *cli.App, report drain.StopReport) error {
 		a.Printf("counted as stopped too, because this node is their only relay: %s; %s\n", prose.Some(report.CutsOff), spare)
 	}
 	if !report.Can && report.Why == "" && len(report.CutsOff) > 0 {
-		return exit.WithHint(errCannotStop, exit.CannotStop, "ask another operator with an open port to relay, then run holdfast node can-stop again")
+		return exit.WithRemedy(errCannotStop, exit.CannotStop, remedy.Stepf("ask another operator with an open port to relay, then run %v again", remedy.Command{"node", "can-stop"}))
 	}
 	if !report.Can {
-		return exit.WithHint(errCannotStop, exit.CannotStop, cmp.Or(report.Why, "wait until the other nodes are back or the missing shards are rebuilt, then run holdfast node can-stop again; --without VAULT leaves out one that is abandoned"))
+		return exit.WithHint(errCannotStop, exit.CannotStop, cmp.Or(report.Why, a.Sprintf("wait until the other nodes are back or the missing shards are rebuilt, then run %v again; --without VAULT leaves out one that is abandoned",
+			remedy.Command{"node", "can-stop"})))
 	}
 	switch n := len(report.Vaults); {
 	case a.JSON:

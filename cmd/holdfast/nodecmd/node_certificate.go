@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/identity"
@@ -18,7 +19,9 @@ import (
 // takenWithin is how long a node that runs may take to show what was put into its folder.
 const takenWithin = 10 * time.Second
 
-const hintStart = "next: holdfast node run, or holdfast node service install"
+func hintStart() remedy.Remedy {
+	return remedy.Stepf("next: %v, or %v", remedy.Command{"node", "run"}, remedy.Command{"node", "service", "install"})
+}
 
 func nodeCertificate(a *cli.App) *cobra.Command {
 	var dir string
@@ -64,9 +67,9 @@ func awaitCertificate(ctx context.Context, dir string, cert ledger.NodeCertifica
 func sayTaken(a *cli.App, taken error) {
 	switch {
 	case errors.Is(taken, node.ErrNotRunning):
-		a.Say(hintStart)
+		a.Say("%v", hintStart())
 	case taken != nil:
-		a.Warn("the running node does not use the certificate yet; next: holdfast node status")
+		a.Warn("the running node does not use the certificate yet; next: %v", remedy.Command{"node", "status"})
 	case !a.JSON:
 		a.Printf("the running node already uses it\n")
 	}

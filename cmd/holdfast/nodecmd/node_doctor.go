@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/identity"
 )
@@ -30,7 +31,7 @@ func nodeDoctor(a *cli.App) *cobra.Command {
 				return err
 			}
 			if err := identity.CheckNoMove(dir); err != nil {
-				return PrintFindings(a, []node.Finding{{Check: "running", Result: node.Bad, Text: err.Error(), Hint: exit.Explain(err).Hint}})
+				return PrintFindings(a, []node.Finding{node.Finding{Check: "running", Result: node.Bad, Text: err.Error()}.With(remedy.Stepf("%v", exit.Explain(err).Hint))})
 			}
 			if l, isStore := storeInPlaceOf(dir); isStore {
 				return examineStore(c.Context(), a, l)
@@ -65,7 +66,7 @@ var errUnwell = errors.New("the node has a problem that keeps it from working")
 func PrintFindings(a *cli.App, found []node.Finding) error {
 	worst := node.Worst(found)
 	for i, f := range found {
-		found[i].Hint = a.Hints.Complete(f.Hint)
+		found[i] = f.With(stepOf(f.Remedy, f.Hint).Each(a.Hints.Complete))
 	}
 	if a.JSON {
 		a.Emit(doctorMessage{Result: worst, Checks: found})
@@ -75,7 +76,7 @@ func PrintFindings(a *cli.App, found []node.Finding) error {
 	}
 	switch worst {
 	case node.Bad:
-		return exit.WithHint(errUnwell, exit.Failed, "fix the checks marked bad above, then run holdfast node doctor again")
+		return exit.WithRemedy(errUnwell, exit.Failed, remedy.Stepf("fix the checks marked bad above, then run %v again", remedy.Command{"node", "doctor"}))
 	case node.Dubious:
 		a.Say("the node can work; see the warnings above")
 	default:
@@ -96,4 +97,12 @@ func goodVerdict(found []node.Finding) string {
 		return "no problem was found, but these could not be checked: " + strings.Join(unchecked, ", ")
 	}
 	return "the node is healthy; nothing to do"
+}
+
+// stepOf returns the step of a node's finding or alert. A node of the last release sends only its words.
+func stepOf(step remedy.Remedy, words string) remedy.Remedy {
+	if step.IsZero() {
+		return remedy.Remedy{Text: words}
+	}
+	return step
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node/drain"
 	"holdfast/node/policy"
 )
@@ -154,7 +155,8 @@ func endUnconfirmed(a *cli.App, d drain.Status) error {
 
 func printVoting(a *cli.App, d drain.Status) {
 	if d.Voting > 0 {
-		a.Printf("the node still votes in %s: keep it running until each owner has replaced it with holdfast vault change --replace OLD=NEW --phrase-file KIT; their holdfast status says if that needs guardians first\n", prose.Plural(int(d.Voting), "vault"))
+		a.Printf("the node still votes in %s: keep it running until each owner has replaced it with %v; their %v says if that needs guardians first\n",
+			prose.Plural(int(d.Voting), "vault"), remedy.Command{"vault", "change", "--replace", "OLD=NEW", "--phrase-file", "KIT"}, remedy.Command{"status"})
 	}
 }
 
@@ -168,7 +170,7 @@ func printDrained(a *cli.App, dir string, d drain.Status) error {
 		if d.Waits != "" {
 			a.Say("%s", d.Waits)
 		}
-		a.Say("follow it with holdfast node status; --cancel stops it")
+		a.Say("follow it with %v; --cancel stops it", remedy.Command{"node", "status"})
 		return nil
 	}
 	apart := printWithout(a, d.Without)
@@ -187,7 +189,8 @@ func verifyDrain(a *cli.App, path string) error {
 	}
 	printDrainReceipt(a, r)
 	if r.Unconfirmed > 0 {
-		return exit.WithHint(errUnsafeToWipe, exit.CannotStop, "keep the node running until its drain is complete, or keep its disks until the vaults' owners have run holdfast check")
+		return exit.WithRemedy(errUnsafeToWipe, exit.CannotStop,
+			remedy.Stepf("keep the node running until its drain is complete, or keep its disks until the vaults' owners have run %v", remedy.Command{"check"}))
 	}
 	return nil
 }

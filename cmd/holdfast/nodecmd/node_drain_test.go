@@ -25,7 +25,7 @@ func TestUnconfirmedDrainIsNoSuccess(t *testing.T) {
 		var out strings.Builder
 		d := drain.Status{Receipt: "drain.json", Unconfirmed: 2, Waits: "what to do"}
 		got := exit.Explain(endUnconfirmed((&cli.App{Out: &out, Err: &out, JSON: asJSON}), d))
-		if got.Exit != exit.CannotStop || got.Hint != d.Waits || !strings.Contains(out.String(), d.Receipt) || strings.Contains(out.String(), "safe") {
+		if got.Exit != exit.CannotStop || got.Hint.String() != d.Waits || !strings.Contains(out.String(), d.Receipt) || strings.Contains(out.String(), "safe") {
 			t.Errorf("%+v after %q", got, out.String())
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/drain"
 )
@@ -38,7 +39,7 @@ func followDrain(ctx context.Context, a *cli.App, dir string, without []ident.CI
 		unread := s.Drain != nil && slices.ContainsFunc(without, func(v ident.CID) bool { return !slices.Contains(s.Drain.Without, v.String()) })
 		switch {
 		case errors.Is(err, node.ErrNotRunning):
-			return exit.WithHint(err, exit.Failed, "the drain starts when the node runs: holdfast node run; to cancel it, use --cancel")
+			return exit.WithRemedy(err, exit.Failed, remedy.Stepf("the drain starts when the node runs: %v; to cancel it, use --cancel", remedy.Command{"node", "run"}))
 		case err != nil && ctx.Err() == nil && !errors.Is(err, node.ErrSilent):
 			return err
 		case err != nil, unread:
@@ -59,7 +60,7 @@ func followDrain(ctx context.Context, a *cli.App, dir string, without []ident.CI
 		case <-ctx.Done():
 			return exit.WithHint(ctx.Err(), exit.Interrupted, "the drain continues; run the same command to follow it, or add --cancel to stop it")
 		case <-stuck:
-			a.Say("%s", cmp.Or(leaving.OwnObstacle(dir), stuckHint(unread)))
+			a.Say("%s", cmp.Or(leaving.OwnObstacle(dir), a.Sprintf("%v", stuckHint(unread))))
 		case <-tick.C:
 		}
 	}
@@ -70,10 +71,9 @@ func waitsForVaults(d drain.Status) bool {
 }
 
 // stuckHint says what may be in the way. Unread says that the node has not taken up --without.
-func stuckHint(unread bool) string {
+func stuckHint(unread bool) remedy.Remedy {
 	if unread {
-		return "the running node ignores --without; upgrade and restart it"
+		return remedy.Stepf("the running node ignores --without; upgrade and restart it")
 	}
-	return "no shard has moved for a minute; other nodes may be full, or keep their last room for others; " +
-		"ask the vaults' owners to run holdfast status, which names their next step; --without VAULT leaves out a vault that is abandoned"
+	return remedy.Stepf("no shard has moved for a minute; other nodes may be full, or keep their last room for others; ask the vaults' owners to run %v, which names their next step; --without VAULT leaves out a vault that is abandoned", remedy.Command{"status"})
 }

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/identity"
@@ -146,6 +147,7 @@ func initNode(a *cli.App, dir, operator string, config nodeconfig.Config) error 
 	if config.Router != "" {
 		a.Say("the node asks the router to forward its port, by UPnP or NAT-PMP; if that fails, forward the port of %s to this machine yourself", strings.Join(config.Listen, ", "))
 	}
-	a.Say("next: holdfast node service install, or holdfast node run in the foreground; then holdfast node status says whether others can dial the node")
+	a.Say("next: %v, or %v in the foreground; then %v says whether others can dial the node",
+		remedy.Command{"node", "service", "install"}, remedy.Command{"node", "run"}, remedy.Command{"node", "status"})
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/node/drain"
@@ -54,9 +54,6 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			if r.notice, err = cli.ParseSpan(notice); err != nil {
 				return err
 			}
-			if c.Flags().Changed("dir") {
-				r.dirFlag = " --dir " + shell.Quote(dir)
-			}
 			r.owners = leaving.OwnersOf(c.Context(), dir)
 			r.warnOfFixedSeats(c.Context())
 			if err := leaving.Begin(dir, a.Clock(), without...); err != nil {
@@ -88,10 +85,10 @@ func (leaveMessage) MessageType() string { return "node_leave" }
 // leaveReport is what node leave prints. It ends when the node is needed neither for shards nor for votes.
 type leaveReport struct {
 	*cli.App
-	dir, dirFlag string
-	noWait       bool
-	notice       time.Duration
-	owners       leaving.Owners
+	dir    string
+	noWait bool
+	notice time.Duration
+	owners leaving.Owners
 
 	last    []string
 	advised []string // the vaults whose losses were said last
@@ -107,8 +104,8 @@ func (r *leaveReport) warnOfFixedSeats(ctx context.Context) {
 	if len(fixed) == 1 {
 		which = "the " + vaultName(fixed[0].ID, r.owners)
 	}
-	r.Warn("%s cannot give this node's vote to another node without guardians and a wait; if you only replace the server, "+
-		"move the node with its keys: holdfast node leave --cancel, and then holdfast node move --to HOST", which)
+	r.Warn("%s cannot give this node's vote to another node without guardians and a wait; if you only replace the server, move the node with its keys: %v, and then %v",
+		which, remedy.Command{"node", "leave", "--cancel"}, remedy.Command{"node", "move", "--to", "HOST"})
 }
 
 func (r *leaveReport) over(d drain.Status) bool { return d.Left() || r.noWait }
@@ -142,14 +139,14 @@ func (r *leaveReport) end(ctx context.Context, d drain.Status) error {
 		r.Emit(leaveMessage{d.Left(), prose.ListOf(awaited(d, r.owners, leaving.OwnObstacle(r.dir))), d, cli.Time(d.Since.Add(r.notice)), prose.ListOf(overdue)})
 	case d.Left():
 		r.Printf("safe to switch off: no vault needs this node any more%s; receipt %s\n", printWithout(r.App, d.Without), d.Receipt)
-		r.Say("next: holdfast node service remove, which stops the node; then its disks can be wiped")
+		r.Say("next: %v, which stops the node; then its disks can be wiped", remedy.Command{"node", "service", "remove"})
 	default:
 		r.Printf("the node is leaving, and must keep running for now\n")
 		for _, line := range slices.Concat(awaited(d, r.owners, leaving.OwnObstacle(r.dir)), overdue) {
 			r.Printf("%s\n", line)
 		}
 		if r.sayNotice(d); overdue == nil {
-			r.Say("next: holdfast node leave, which waits until the node can be switched off")
+			r.Say("next: %v, which waits until the node can be switched off", remedy.Command{"node", "leave"})
 		}
 	}
 	return nil
@@ -180,10 +177,14 @@ func (r *leaveReport) overdue(ctx context.Context, d drain.Status) []string {
 		lines = append(lines, "  "+vaultName(l.ID, r.owners)+" "+lossText(l))
 		isLastReserve := l.Harm == leaving.Margin && l.Spare == 0
 		if isLastReserve || l.Harm == leaving.Data || l.Harm == leaving.Unknown {
-			lines = append(lines, "    to keep its encrypted shards on another disk: holdfast node export "+l.ID+r.dirFlag+" --to FOLDER")
+			lines = append(lines, r.Sprintf("    to keep its encrypted shards on another disk: %v", remedy.Command{"node", "export", l.ID, "--to", "FOLDER"}))
 		}
 	}
-	return append(lines, "tell the owners; then, to go without them: holdfast node leave"+r.dirFlag+" --without "+strings.Join(vaults, " --without "))
+	leave := remedy.Command{"node", "leave"}
+	for _, vault := range vaults {
+		leave = leave.With("--without", vault)
+	}
+	return append(lines, r.Sprintf("tell the owners; then, to go without them: %v", leave))
 }
 
 func lossText(l leaving.Loss) string {

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/nodeconfig"
 )
@@ -71,7 +72,7 @@ func setMail(ctx context.Context, a *cli.App, dir string, m *thisnode.Mail, off 
 			err = m.Ask(ctx, a)
 		}
 		if err != nil || m.Address == "" {
-			return errors.Join(err, exit.Usagef("your own mail address is needed: %s", thisnode.HintMail))
+			return errors.Join(err, exit.Usagef("your own mail address is needed: %s", thisnode.HintMail()))
 		}
 	}
 	if err := thisnode.TryMail(ctx, a, m.Over(c.Notify).In(dir)); err != nil {
@@ -95,9 +96,9 @@ func reportMail(ctx context.Context, a *cli.App, dir string, off bool) {
 		a.Printf("mail to guardians is %s%s\n", map[bool]string{true: "off", false: "on"}[off], prose.Mark(err != nil, " from the node's next start"))
 	}
 	if err != nil && !errors.Is(err, node.ErrNotRunning) {
-		a.Warn("%v; %s", err, exit.Explain(err).Hint)
+		a.Warn("%v; %v", err, exit.Explain(err).Hint)
 	}
 	if !off {
-		a.Say("next: each guardian runs: holdfast guardian mail ADDRESS")
+		a.Say("next: each guardian runs: %v", remedy.Command{"guardian", "mail", "ADDRESS"})
 	}
 }

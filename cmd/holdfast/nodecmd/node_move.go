@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/policy"
 	"holdfast/node/relocate"
@@ -76,7 +77,8 @@ func (m *moveFlags) check(f *pflag.FlagSet) error {
 	steps := slices.DeleteFunc([]string{"to", "in", "cancel", "receive"}, func(name string) bool { return !f.Changed(name) })
 	isChosen := m.to != "" || m.in || m.cancel || m.receive
 	if len(steps) != 1 || !isChosen {
-		return exit.WithHint(errors.New("give one of --to, --in and --cancel"), exit.Usage, "a move begins on the old machine: holdfast node move --to HOST")
+		return exit.WithRemedy(errors.New("give one of --to, --in and --cancel"), exit.Usage, remedy.Stepf("a move begins on the old machine: %v",
+			remedy.Command{"node", "move", "--to", "HOST"}))
 	}
 	for _, rule := range [][2]string{{"out", "to"}, {"volume", "to"}, {"remote-program", "to"}, {"listen", "in"}, {"announce", "in"}, {"no-service", "in"}} {
 		if f.Changed(rule[0]) && steps[0] != rule[1] {
@@ -109,7 +111,7 @@ func (m *moveFlags) cancelMove(ctx context.Context, a *cli.App) error {
 	if err := policy.Resume(m.dir); err != nil {
 		return err
 	}
-	endStep(a, moveMessage{Stage: "cancelled", Dir: m.dir, Next: a.Hints.Complete("holdfast node service install")},
+	endStep(a, moveMessage{Stage: "cancelled", Dir: m.dir, Next: a.Sprintf("%v", remedy.Command{"node", "service", "install"})},
 		"the node stays here; delete what was copied to the other machine")
 	return nil
 }
@@ -136,8 +138,9 @@ func explainMove(err error) error {
 	case err == nil || errors.As(err, new(exit.Hinted)):
 		return err
 	case errors.Is(err, relocate.ErrReleased):
-		return exit.WithHint(err, exit.Usage, "finish the move to that folder; only if the node has never started there, "+
-			"and you have erased that copy: holdfast node move --cancel --force")
+		return exit.WithRemedy(err, exit.Usage,
+			remedy.Stepf("finish the move to that folder"),
+			remedy.Stepf("and you have erased that copy: %v", remedy.Command{"node", "move", "--cancel", "--force"}).When("only if the node has never started there"))
 	case errors.Is(err, relocate.ErrOccupied):
 		return exit.WithHint(err, exit.Usage, "name a new or empty folder, as with --to HOST:FOLDER or --volume NAME=PATH")
 	case errors.Is(err, relocate.ErrNoRoom):
@@ -145,7 +148,8 @@ func explainMove(err error) error {
 	case errors.Is(err, relocate.ErrIncomplete):
 		return exit.WithHint(err, exit.Failed, "if it was copied to another folder, name that with --dir; otherwise, "+again)
 	case errors.Is(err, relocate.ErrNoMove):
-		return exit.WithHint(err, exit.Usage, "--in is for the new machine, with the new folder as --dir; a move begins on the old one: holdfast node move --to HOST")
+		return exit.WithRemedy(err, exit.Usage,
+			remedy.Stepf("--in is for the new machine, with the new folder as --dir; a move begins on the old one: %v", remedy.Command{"node", "move", "--to", "HOST"}))
 	case errors.Is(err, relocate.ErrForeignVolume):
 		return exit.WithHint(err, exit.Failed, "if that folder is meant for this node, give it to the owner of the node's folder with chown, and run the same command again")
 	case errors.Is(err, relocate.ErrOtherKeys):
@@ -153,9 +157,9 @@ func explainMove(err error) error {
 	case errors.Is(err, relocate.ErrDiffers):
 		return exit.WithHint(err, exit.Integrity, again)
 	case errors.Is(err, relocate.ErrSeat):
-		return exit.WithHint(err, exit.Usage, "a store moves its seats by itself; see holdfast store --help")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("a store moves its seats by itself; see %v", remedy.Command{"store", "--help"}))
 	case errors.Is(err, nodeconfig.ErrVolumeAway):
-		return exit.WithHint(err, exit.Failed, "mount its disk; holdfast node doctor says what to do if that is lost")
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("mount its disk; %v says what to do if that is lost", remedy.Command{"node", "doctor"}))
 	case errors.Is(err, context.Canceled):
 		return exit.WithHint(err, exit.Interrupted, "run the same command again; it goes on where it has stopped")
 	case errors.Is(err, relocate.ErrUncopyable), errors.Is(err, relocate.ErrPrivate):

@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
-	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/nodehost"
 	"holdfast/node/policy"
@@ -42,16 +42,16 @@ func (m *moveFlags) moveIn(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	m.unpackPass(a)
-	result, verdict := moveMessage{Stage: "arrived", Dir: m.dir, Next: a.Hints.Complete("holdfast node run")}, "the node has moved here"
+	result, verdict := moveMessage{Stage: "arrived", Dir: m.dir, Next: a.Sprintf("%v", remedy.Command{"node", "run"})}, "the node has moved here"
 	if !m.noService {
 		service, err := thisnode.StartService(ctx, a, m.dir)
 		if err != nil {
 			return fmt.Errorf("%s, but does not run: %w", verdict, err)
 		}
-		result.Next, verdict = a.Hints.Complete("holdfast node doctor"), verdict+", and runs as service "+service.Name
+		result.Next, verdict = a.Sprintf("%v", remedy.Command{"node", "doctor"}), verdict+", and runs as service "+service.Name
 	}
 	endStep(a, result, verdict,
-		"to check every byte of the shards on the new disks: holdfast node scrub --now",
+		a.Sprintf("to check every byte of the shards on the new disks: %v", remedy.Command{"node", "scrub", "--now"}),
 		"the old machine still has the node's keys; erase it once the node is healthy, and you have saved its operator key and vaults")
 	return nil
 }
@@ -67,9 +67,9 @@ func (m *moveFlags) checkSameAddresses() error {
 		return err
 	}
 	refuse := func(key string, values []string) error {
-		return exit.WithHint(fmt.Errorf("the node has already moved here, so --%s was not applied", key), exit.Usage,
-			fmt.Sprintf("set %s = %s in %s; if the node runs, restart it: holdfast node restart",
-				key, tomlList(values), filepath.Join(m.dir, nodeconfig.ConfigName)))
+		return exit.WithRemedy(fmt.Errorf("the node has already moved here, so --%s was not applied", key), exit.Usage,
+			remedy.Stepf("set %s = %s in %s", key, tomlList(values), filepath.Join(m.dir, nodeconfig.ConfigName)),
+			remedy.Stepf("restart it: %v", remedy.Command{"node", "restart"}).When("if the node runs"))
 	}
 	switch {
 	case len(listen) > 0 && !slices.Equal(listen, c.Listen):
@@ -108,9 +108,9 @@ func (m *moveFlags) fitAddresses(a *cli.App, c *nodeconfig.Config) (err error) {
 	before := c.Listen
 	if c.Listen = m.listen; len(c.Listen) == 0 {
 		if c.Listen = relocate.FitListen(before); len(c.Listen) == 0 {
-			return exit.WithHint(errors.New("this machine cannot listen on "+strings.Join(before, ", ")), exit.Config,
-				"name the address of this machine at which the other nodes should reach it: holdfast node move --in --listen IP:PORT"+
-					prose.Mark(m.noService, " --no-service"))
+			return exit.WithRemedy(errors.New("this machine cannot listen on "+strings.Join(before, ", ")), exit.Config,
+				remedy.Stepf("name the address of this machine at which the other nodes should reach it: %v",
+					remedy.Command{"node", "move", "--in", "--listen", "IP:PORT"}.WithIf(m.noService, "--no-service")))
 		}
 		if !slices.Equal(c.Listen, before) {
 			a.Say("the node now listens on %s", strings.Join(c.Listen, ", "))

@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/nodeconfig"
@@ -61,7 +61,7 @@ func (m *moveFlags) moveOut(ctx context.Context, a *cli.App) error {
 		endStep(a, result, "the node is stopped and sealed here, and "+m.to+" has all of it", notesOfMove(s, t)...)
 	default:
 		warnOfOutsideFiles(a, m.dir, config)
-		result.Stage, result.Next = "copied", a.Hints.Complete(m.outCommand())
+		result.Stage, result.Next = "copied", a.Sprintf("%v", m.outCommand())
 		endStep(a, result, fmt.Sprintf("copied %s of shards to %s%s", prose.FormatSize(copied.Bytes), m.to,
 			prose.Mark(!identity.IsSealed(m.dir), ", without keys; the node can go on running")))
 	}
@@ -98,7 +98,7 @@ func (m *moveFlags) send(ctx context.Context, a *cli.App, t moveTarget, link mov
 	}
 	last, err := sender.Finish(ctx)
 	if err != nil {
-		a.Warn("the node is stopped until this command has succeeded; to keep it here instead: holdfast node move --cancel")
+		a.Warn("the node is stopped until this command has succeeded; to keep it here instead: %v", remedy.Command{"node", "move", "--cancel"})
 	}
 	last.Bytes += first.Bytes
 	return last, err
@@ -125,7 +125,7 @@ func (m *moveFlags) stopNode(ctx context.Context, a *cli.App) error {
 	limited, cancel := context.WithTimeout(ctx, moveStopWait)
 	defer cancel()
 	if err = relocate.Stop(limited, m.dir); errors.Is(err, nodeconfig.ErrRunning) {
-		return exit.WithHint(err, exit.Busy, fmt.Sprintf("end process %d, and whatever starts it again; then: %s", node.PID(m.dir), m.outCommand()))
+		return exit.WithRemedy(err, exit.Busy, remedy.Stepf("end process %d, and whatever starts it again; then: %v", node.PID(m.dir), m.outCommand()))
 	}
 	return err
 }
@@ -146,8 +146,9 @@ func (m *moveFlags) announceMove(ctx context.Context, n movingNode, isAway bool)
 		err = relocate.TakeTurn(ctx, n)
 	}
 	if errors.Is(err, errCannotStop) || errors.Is(err, errUnannounced) {
-		return exit.WithHint(err, exit.CannotStop,
-			"holdfast node can-stop says why; if backups may pause until the node runs again: "+m.outCommand()+" --force")
+		return exit.WithRemedy(err, exit.CannotStop,
+			remedy.Stepf("%v says why", remedy.Command{"node", "can-stop"}),
+			remedy.Stepf("if backups may pause until the node runs again: %v", m.outCommand().With("--force")))
 	}
 	return err
 }
@@ -181,8 +182,8 @@ func (n movingNode) Announce(ctx context.Context) error {
 func (n movingNode) Withdraw() error { return policy.Resume(n.dir) }
 
 // outCommand needs no --volume, since the new folder has noted the paths.
-func (m *moveFlags) outCommand() string {
-	return "holdfast node move --to " + shell.Quote(m.to) + prose.Mark(m.program != usualProgram, " --remote-program "+shell.Quote(m.program)) + " --out"
+func (m *moveFlags) outCommand() remedy.Command {
+	return remedy.Command{"node", "move", "--to", m.to}.WithIf(m.program != usualProgram, "--remote-program", m.program).With("--out")
 }
 
 func notesOfMove(s node.Status, t moveTarget) []string {

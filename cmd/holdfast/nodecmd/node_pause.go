@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/policy"
 )
@@ -42,7 +43,7 @@ func nodePause(a *cli.App) *cobra.Command {
 				return nil
 			}
 			a.Printf("the node is announced as away until %s\n", end.Format(time.RFC3339))
-			sayLive(a, live, "you can stop it now; holdfast node can-stop checks first whether other nodes are down")
+			sayLive(a, live, a.Sprintf("you can stop it now; %v checks first whether other nodes are down", remedy.Command{"node", "can-stop"}))
 			return nil
 		},
 	}
@@ -72,6 +73,6 @@ func backFromPause(ctx context.Context, a *cli.App, dir string) error {
 		return nil
 	}
 	a.Printf("the node is announced as back\n")
-	sayLive(a, live, "nothing to do: holdfast node status")
+	sayLive(a, live, a.Sprintf("nothing to do: %v", remedy.Command{"node", "status"}))
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node/identity"
 	"holdfast/p2p"
 )
@@ -82,16 +83,17 @@ func requestCertificate(a *cli.App, dir, out string) error {
 		return nil
 	}
 	a.Printf("node %s asks for certificate %d in network %s, zone %s\n", p2p.PeerID(r.Node), r.Serial+1, r.Network, r.Zone)
-	a.Say("take %s to the machine with the operator's key: holdfast operator certify %s --key FILE --out node.cert%s", out, out, lifeFlag(dir))
+	a.Say("take %s to the machine with the operator's key: %v",
+		out, remedy.Command{"operator", "certify", out, "--key", "FILE", "--out", "node.cert"}.With(lifeFlag(dir)...))
 	return nil
 }
 
 // lifeFlag returns the flag that makes a node's next certificate last as long as its present one, if one is needed.
 // A request does not say that.
-func lifeFlag(dir string) string {
+func lifeFlag(dir string) []string {
 	old, _, err := identity.ReadCertificate(dir)
 	if life := identity.LifeAfter(old); err == nil && life > identity.CertificateLife {
-		return fmt.Sprintf(" --for %dd", life/(24*time.Hour))
+		return []string{"--for", fmt.Sprintf("%dd", life/(24*time.Hour))}
 	}
-	return ""
+	return nil
 }

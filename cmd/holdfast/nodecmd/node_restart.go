@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/node"
 )
@@ -65,8 +66,9 @@ func checkRestart(ctx context.Context, dir string) error {
 	if errors.Is(err, node.ErrNotRunning) || err == nil && report.Can {
 		return nil
 	}
-	return exit.WithHint(errors.Join(errCannotStop, err), exit.CannotStop,
-		"holdfast node can-stop says why; if backups may pause for a moment: holdfast node restart --force")
+	return exit.WithRemedy(errors.Join(errCannotStop, err), exit.CannotStop,
+		remedy.Stepf("%v says why", remedy.Command{"node", "can-stop"}),
+		remedy.Command{"node", "restart", "--force"}.Step().When("if backups may pause for a moment"))
 }
 
 // restartService stops nothing unless the node is fit to start again.
@@ -77,8 +79,9 @@ func restartService(ctx context.Context, dir string, user bool) (s node.Status, 
 	}
 	found := unattended.SchedulersWith(ctx, plan.Service)
 	if len(found) == 0 {
-		return s, exit.WithHint(errors.New("the node has no service to restart"), exit.Failed,
-			"stop holdfast node run and start it again; or make it a service: holdfast node service install")
+		return s, exit.WithRemedy(errors.New("the node has no service to restart"), exit.Failed,
+			remedy.Stepf("stop %v and start it again", remedy.Command{"node", "run"}),
+			remedy.Stepf("or make it a service: %v", remedy.Command{"node", "service", "install"}))
 	}
 	by := found[0]
 	stopped := thisnode.StopService(ctx, plan.Service, by, by.StopService)
@@ -93,8 +96,8 @@ func restartService(ctx context.Context, dir string, user bool) (s node.Status, 
 		return err == nil || started != nil
 	})
 	if err = errors.Join(started, err); err != nil {
-		return s, exit.WithHint(fmt.Errorf("the node has not come back: %w", err), exit.Failed,
-			by.ServiceLog(plan.Service)+"; fix the cause and run holdfast node restart")
+		return s, exit.WithRemedy(fmt.Errorf("the node has not come back: %w", err), exit.Failed,
+			remedy.Stepf("%s; fix the cause and run %v", by.ServiceLog(plan.Service), remedy.Command{"node", "restart"}))
 	}
 	return s, nil
 }

@@ -1,11 +1,14 @@
 package nodecmd
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node/identity"
 	"holdfast/p2p"
 )
@@ -33,7 +36,8 @@ func nodeResume(a *cli.App) *cobra.Command {
 				return backFromPause(c.Context(), a, dir)
 			}
 			if !newVolume || operator == "" {
-				return exit.Usagef("--new-volume and --operator must be given together; if the key is kept offline: holdfast node request --new-volume --out node.req")
+				return exit.WithRemedy(errors.New("--new-volume and --operator must be given together"), exit.Usage,
+					remedy.Stepf("if the key is kept offline: %v", remedy.Command{"node", "request", "--new-volume", "--out", "node.req"}))
 			}
 			key, name, err := a.OperatorKey(operator)
 			if err != nil {
@@ -50,9 +54,9 @@ func nodeResume(a *cli.App) *cobra.Command {
 				return nil
 			}
 			a.Printf("node %s has a new, empty volume and a new vote key (certificate %d)\n", p2p.PeerID(cert.Node), cert.Serial)
-			a.Say("on a new machine, the node may know only old addresses; run \"node address\" on another node, and give its line " +
-				"to this one: holdfast network mend LINE")
-			a.Say(hintStart)
+			a.Say("on a new machine, the node may know only old addresses; run \"node address\" on another node, and give its line to this one: %v",
+				remedy.Command{"network", "mend", "LINE"})
+			a.Say("%v", hintStart())
 			return nil
 		},
 	}
@@ -66,5 +70,6 @@ func nodeResume(a *cli.App) *cobra.Command {
 }
 
 func warnNewVote(a *cli.App) {
-	a.Warn("the node has a new vote key, so ask the other operators to run holdfast network admit NAME; in a vault that does not follow its operators, it votes again only once its owner has run %s", thisnode.HintRenew)
+	a.Warn("the node has a new vote key, so ask the other operators to run %v; in a vault that does not follow its operators, it votes again only once its owner has run %v",
+		remedy.Command{"network", "admit", "NAME"}, thisnode.HintRenew())
 }

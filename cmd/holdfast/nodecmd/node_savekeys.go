@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node/identity"
 	"holdfast/node/nodeconfig"
 )
@@ -145,10 +146,10 @@ func rebuildNode(ctx context.Context, a *cli.App, dir, file string) error {
 		return nil
 	case r.Again:
 		a.Printf("the node of %s is already in %s, and stays as it is\n", r.Cert.Name, cli.FileName(dir))
-		a.Say("next: holdfast node doctor")
+		a.Say("next: %v", remedy.Command{"node", "doctor"})
 	default:
 		a.Printf("the node of %s is rebuilt in %s\n", r.Cert.Name, cli.FileName(dir))
-		a.Say(hintStart)
+		a.Say("%v", hintStart())
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/volume"
 )
@@ -29,7 +30,7 @@ func nodeScrub(a *cli.App) *cobra.Command {
 			}
 			printScrub(a, s)
 			if now {
-				a.Say("the scrub runs in the background; holdfast node scrub shows its progress")
+				a.Say("the scrub runs in the background; %v shows its progress", remedy.Command{"node", "scrub"})
 			}
 			return nil
 		},

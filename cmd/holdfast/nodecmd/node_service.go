@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 )
 
@@ -81,7 +82,7 @@ func installService(ctx context.Context, a *cli.App, dir string, f unattended.Fl
 	}
 	a.Printf("the node runs as service %s (%s)\n", r.Name, r.Scheduler)
 	a.Say("%s", r.Log)
-	a.Say("next: holdfast node status")
+	a.Say("next: %v", remedy.Command{"node", "status"})
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/backupwatch"
 )
@@ -36,7 +37,7 @@ func nodeStatus(a *cli.App) *cobra.Command {
 			}
 			PrintNode(a, s)
 			if note := keysNote(keys); note != "" {
-				a.Printf("note: %s; save them on a USB stick: %s\n", note, a.Hints.Complete(thisnode.HintSaveKeys))
+				a.Printf("note: %s; save them on a USB stick: %v\n", note, thisnode.HintSaveKeys())
 			}
 			return nil
 		},
@@ -74,12 +75,12 @@ func PrintNode(a *cli.App, s node.Status) {
 			a.Printf("  detail: %s\n", one.Detail)
 		}
 		if one.Hint != "" && one.Severity != node.Info {
-			a.Say("%s", one.Hint)
+			a.Say("%v", stepOf(one.Remedy, one.Hint))
 		}
 	}
 	switch s.State {
 	case node.StateServing:
-		a.Printf("the node serves; %s\n", next(s))
+		a.Printf("the node serves; %v\n", next(s))
 	case node.StatePaused:
 		a.Printf("the volume is paused; see the alerts above\n")
 	default:
@@ -113,22 +114,22 @@ func printAddresses(a *cli.App, s node.Status) {
 }
 
 // next is what the operator of a node that serves has to do.
-func next(s node.Status) string {
+func next(s node.Status) remedy.Remedy {
 	if slices.ContainsFunc(s.Alerts, func(one node.Alert) bool { return one.Severity != node.Info }) {
-		return "see the alerts above"
+		return remedy.Stepf("see the alerts above")
 	}
 	if s.Peers == 0 {
-		return "it sees no other node; holdfast node doctor says why"
+		return remedy.Stepf("it sees no other node; %v says why", remedy.Command{"node", "doctor"})
 	}
 	if s.Reach.Asked == 0 {
-		return "whether others can dial it is not known yet"
+		return remedy.Stepf("whether others can dial it is not known yet")
 	}
 	if n := s.Unrecoverable(); n > 0 {
-		return prose.Plural(int(n), "segment") + " of its vaults cannot be rebuilt from the nodes that are up: " +
-			"if nodes are away, their operators must bring them back; if none is, tell the vault's owner that data is lost"
+		return remedy.Stepf("%s of its vaults cannot be rebuilt from the nodes that are up: if nodes are away, their operators must bring them back; if none is, tell the vault's owner that data is lost",
+			prose.Plural(int(n), "segment"))
 	}
 	if slices.ContainsFunc(s.Backups.Rows(), func(r backupwatch.Row) bool { return r.State == backupwatch.Missed }) {
-		return "for the missed backup, see: holdfast network status"
+		return remedy.Stepf("for the missed backup, see: %v", remedy.Command{"network", "status"})
 	}
-	return "nothing to do"
+	return remedy.Stepf("nothing to do")
 }

@@ -20,7 +20,7 @@ func TestNextForANode(t *testing.T) {
 		},
 		"see the alerts above": {Peers: 3, Alerts: []node.Alert{{Severity: node.Warning}}},
 	} {
-		if got := next(s); got != want {
+		if got := next(s); got.String() != want {
 			t.Errorf("%+v: %q, want %q", s, got, want)
 		}
 	}

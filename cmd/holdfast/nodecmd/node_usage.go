@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/backupwatch"
 )
@@ -40,7 +41,7 @@ func nodeUsage(a *cli.App) *cobra.Command {
 			if err := node.SaveUsage(c.Context(), dir); err != nil {
 				a.Warn("these are the figures that the node saved last: %v", err)
 			}
-			return a.Written(printUsage(a, reports, askVaultRows(c.Context(), dir), asCSV), "free some space, then run holdfast node usage again")
+			return a.Written(printUsage(a, reports, askVaultRows(c.Context(), dir), asCSV), remedy.Stepf("free some space, then run %v again", remedy.Command{"node", "usage"}))
 		},
 	}
 	thisnode.DirFlag(c, &dir)

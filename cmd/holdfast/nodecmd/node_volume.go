@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
@@ -28,10 +29,8 @@ func nodeVolume(a *cli.App) *cobra.Command {
 	}
 	c.AddCommand(
 		volumeAdd(a), volumeList(a), volumeResize(a),
-		volumeVerb(a, nodeconfig.VolumeDrain, "move a volume's shards to the other volumes", "The volume accepts no new shards, and its shards move to the other volumes. Each is verified\n"+
-			"there before it is removed here. The drain continues after a restart. When\n"+
-			"holdfast node volume list shows \"drained\", the volume can be removed.\n"+
-			"holdfast node volume resume cancels the drain."),
+		volumeVerb(a, nodeconfig.VolumeDrain, "move a volume's shards to the other volumes", a.Sprintf("The volume accepts no new shards, and its shards move to the other volumes. Each is verified\nthere before it is removed here. The drain continues after a restart. When\n%v shows \"drained\", the volume can be removed.\n%v cancels the drain.",
+			remedy.Command{"node", "volume", "list"}, remedy.Command{"node", "volume", "resume"})),
 		volumeVerb(a, nodeconfig.VolumePause, "close a volume, so that its disk can be taken out", "While a volume is paused, the node reports its shards as neither present nor missing."),
 		volumeVerb(a, nodeconfig.VolumeResume, "end a pause or a drain", ""),
 		volumeRemove(a),

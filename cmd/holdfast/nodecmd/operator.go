@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
 )
@@ -46,7 +47,8 @@ func operatorInit(a *cli.App) *cobra.Command {
 				return nil
 			}
 			a.Printf("operator %s %s\n", name, key.Public())
-			a.Say("wrote %s: keep it secret and keep a copy; next: holdfast node init --operator %s --capacity SIZE --listen ADDR --bootstrap ADDR", file, file)
+			a.Say("wrote %s: keep it secret and keep a copy; next: %v",
+				file, remedy.Command{"node", "init", "--operator", file, "--capacity", "SIZE", "--listen", "ADDR", "--bootstrap", "ADDR"})
 			return nil
 		},
 	}

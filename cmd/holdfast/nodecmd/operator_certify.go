@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/identity"
@@ -86,7 +87,7 @@ func certifyRequest(a *cli.App, f certifyFlags, path string) error {
 	if f.zone == "" {
 		a.Say("zone %s comes from the node's request; use --zone to certify another", cert.Zone)
 	}
-	a.Say("next, on the node's machine: holdfast node certificate %s", f.out)
+	a.Say("next, on the node's machine: %v", remedy.Command{"node", "certificate", f.out})
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/policy"
@@ -74,7 +75,7 @@ func grantVault(a *cli.App, g ledger.VaultGrant, key, out string) error {
 		return nil
 	}
 	a.Printf("operator %s gives vault %s %s on each node%s\n", name, g.Vault, quotaText(g.Quota), endText(g.Expires))
-	a.Say("next, on each node: holdfast node allow --grant %s", out)
+	a.Say("next, on each node: %v", remedy.Command{"node", "allow", "--grant", out})
 	return nil
 }
 

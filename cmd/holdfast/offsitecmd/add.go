@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/offsite"
 	"holdfast/offsite/destination"
@@ -198,7 +199,8 @@ func (a *adding) addition() (wanted offsite.Addition, err error) {
 	case isFriend && a.NoLocks:
 		return wanted, exit.Usagef("--no-locks cannot be used with a friend, whose machine locks every copy")
 	case !isFriend && a.Name != "":
-		return wanted, exit.WithHint(fmt.Errorf("--name is for a copy at a friend, and %s is none", wanted.Address), exit.Usage, "to see the copies: holdfast offsite list")
+		return wanted, exit.WithRemedy(fmt.Errorf("--name is for a copy at a friend, and %s is none", wanted.Address), exit.Usage, remedy.Stepf("to see the copies: %v",
+			remedy.Command{"offsite", "list"}))
 	case !isFriend && a.calls != callFlags{}:
 		return wanted, exit.Usagef("--listen, --announce, --host-name and --router are for a copy at a friend")
 	}
@@ -221,7 +223,6 @@ func (a *adding) paragraph(text string) {
 		a.Say("%s", text)
 		return
 	}
-	text = a.Hints.Complete(text)
 	for _, line := range prose.Fold(text, "", cli.DefaultWidth-1) {
 		a.Printf("%s\n", line)
 	}
@@ -335,13 +336,13 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	}
 	a.Printf("\n")
 	if len(renewed) > 0 {
-		a.paragraph("The kit's files on this machine name the copy now. To print them again: holdfast vault paper")
+		a.paragraph(a.Sprintf("The kit's files on this machine name the copy now. To print them again: %v", remedy.Command{"vault", "paper"}))
 	} else if slices.Contains(keptkit.NotOnPaper(c.Home, c.Profile).Copies, r.Address.String()) {
-		a.paragraph("When the paper has them, run: holdfast vault paper --noted")
+		a.paragraph(a.Sprintf("When the paper has them, run: %v", remedy.Command{"vault", "paper", "--noted"}))
 	}
 	if r.Locked && r.Address.IsBucket() {
 		a.paragraph("Keep the provider's login off this machine. An intruder can stop the renewals and fake the status, so run this each week on another machine:")
-		a.Printf("\n  holdfast offsite check %s --vault %.16s\n\n", shell.Quote(r.Address.String()), c.Profile.Vault.Hex())
+		a.Printf("\n  %v\n\n", remedy.Command{"offsite", "check", r.Address.String(), "--vault", fmt.Sprintf("%.16s", c.Profile.Vault.Hex())})
 	}
 }
 

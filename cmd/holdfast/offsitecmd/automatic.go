@@ -30,7 +30,7 @@ func Update(ctx context.Context, a *cli.App, name string) (failed, stopped bool)
 		return false, stopped
 	}
 	if next := exit.PlanOf(err); next.Has(health.SeeBranch) {
-		a.WarnAs(messages.WarnCopyBehind, "the off-site copy %v; %s", err, next)
+		a.WarnAs(messages.WarnCopyBehind, "the off-site copy %v; %v", err, next)
 		return true, false
 	}
 	a.WarnAs(messages.WarnCopyBehind, "the off-site copy was not updated: %v", err)

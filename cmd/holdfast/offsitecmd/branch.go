@@ -16,6 +16,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/offsite"
 	"holdfast/offsite/branch"
 	"holdfast/offsite/destination"
@@ -54,7 +55,7 @@ func (f branchFlag) check(shared freeFlags, args []string) error {
 	case shared.now:
 		return exit.Usagef("--other-branch cannot be used with --free-now")
 	case len(args) == 0:
-		return exit.WithHint(errors.New("--other-branch needs the address or the ID of one copy"), exit.Usage, "to see the copies: holdfast offsite list")
+		return exit.WithRemedy(errors.New("--other-branch needs the address or the ID of one copy"), exit.Usage, remedy.Stepf("to see the copies: %v", remedy.Command{"offsite", "list"}))
 	case shared.phrase == "":
 		return exit.Usagef("--other-branch needs the recovery kit: add --phrase-file KIT")
 	}
@@ -200,8 +201,8 @@ func (a *answering) show(ctx context.Context) error {
 			a.Warn("its snapshots cannot be listed: %v", err)
 		}
 		if n := fromcopy.DescribeBranch(b.Branch).OwnerChanges; n > 0 {
-			a.Warn("this branch has %s of devices or rules, which took the kit and cannot be carried; make yours again, above all a revocation; "+
-				"if you made none, the kit is stolen: holdfast vault move", prose.Plural(n, "change"))
+			a.Warn("this branch has %s of devices or rules, which took the kit and cannot be carried; make yours again, above all a revocation; if you made none, the kit is stolen: %v",
+				prose.Plural(n, "change"), remedy.Command{"vault", "move"})
 		}
 	}
 	if len(a.unread) > 0 {

@@ -68,14 +68,15 @@ func (a *answering) printAnswers() {
 	if a.JSON || a.Quiet {
 		return
 	}
-	a.Tell("The vault lacks these. An intruder's backups look like your own, so check their times, or restore one: holdfast recover --offsite COPY --snapshot ID --target DIR --phrase-file KIT")
+	a.Tell(a.Sprintf("The vault lacks these. An intruder's backups look like your own, so check their times, or restore one: %v",
+		remedy.Command{"recover", "--offsite", "COPY", "--snapshot", "ID", "--target", "DIR", "--phrase-file", "KIT"}))
 	reject := remedy.Remedy{Kind: rejectTheBranch, Text: "to give them up", Command: a.commandFor(rejectBranch), Destroys: true}
 	for _, step := range append(a.waysToKeep(), reject) {
 		a.Tell(step.Text + ":")
 		if a.Vault != "" && step.Kind != restoreFromBranch {
 			step.Command = step.Command.With("--vault", a.config.Profile.Name)
 		}
-		cli.Writef(a.Err, "  %s\n", step.Command) // in one line, to be copied
+		cli.Writef(a.Err, "  %v\n", step.Command) // in one line, to be copied
 	}
 }
 
@@ -111,7 +112,7 @@ func (a *answering) answer(ctx context.Context) error {
 	}
 	a.Say("the other branch is closed; the copy keeps its data for 60 more days")
 	if a.branch == rejectBranch {
-		a.Say("if it was an intruder's, he has this machine's keys; clean the machine, and then: holdfast vault move")
+		a.Say("if it was an intruder's, he has this machine's keys; clean the machine, and then: %v", remedy.Command{"vault", "move"})
 	}
 	return nil
 }

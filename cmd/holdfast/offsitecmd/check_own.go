@@ -61,7 +61,7 @@ func (k *checking) wantsLocksOf(r destination.Record) bool {
 func nextForOwn(own offsite.Own, r destination.Record) remedy.Plan {
 	switch {
 	case r.IsGone() && r.Address.IsFolder():
-		return remedy.Plan{{Text: health.HintCopyAnew(r)}}
+		return remedy.Plan{health.HintCopyAnew(r)}
 	case r.IsGone(), !r.IsComplete(): // the check's own hint fits
 		return nil
 	case r.Harm == destination.Harm{}:

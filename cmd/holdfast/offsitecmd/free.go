@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/offsite"
 	"holdfast/offsite/destination"
@@ -38,7 +39,7 @@ func (f freeFlags) check(args []string) error {
 	case !f.now && (f.yes || f.phrase != ""):
 		return exit.Usagef("--phrase-file and --yes need --free-now or --other-branch")
 	case f.now && len(args) == 0:
-		return exit.WithHint(errors.New("--free-now needs the address or the ID of one copy"), exit.Usage, "to see the copies: holdfast offsite list")
+		return exit.WithRemedy(errors.New("--free-now needs the address or the ID of one copy"), exit.Usage, remedy.Stepf("to see the copies: %v", remedy.Command{"offsite", "list"}))
 	case f.now && f.phrase == "":
 		return exit.Usagef("--free-now needs the recovery kit: add --phrase-file KIT")
 	}

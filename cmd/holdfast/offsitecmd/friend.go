@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/health"
+	"holdfast/internal/remedy"
 	"holdfast/offsite"
 	"holdfast/offsite/destination"
 	"holdfast/offsite/remote"
@@ -107,7 +108,7 @@ func (a *adding) pair(ctx context.Context, c offsite.Config, wanted offsite.Addi
 		return nil, a.offerCalls(offer, err)
 	}
 	if err == nil && config.HostName != "" { // he may still be calling the address of an earlier line
-		a.Say("unless he has it, send your friend this line with the host name, for holdfast offsite keep --call LINE:")
+		a.Say("unless he has it, send your friend this line with the host name, for %v:", remedy.Command{"offsite", "keep", "--call", "LINE"})
 		a.Say("%s", offer.Line)
 	}
 	return trial, err
@@ -127,12 +128,12 @@ const hintNeither = "one of you must forward a TCP port at the router, and name 
 func (a *adding) offerCalls(offer remote.CallOffer, failure error) error {
 	isPublic := offer.Found.Scope == reach.Public
 	fromcopy.PrintCallLine(a.App, offer)
-	hint := "if it is off, run this command again when it is on. If it cannot be dialled, it can call this machine: " +
-		"send your friend the printed line for holdfast offsite keep --call LINE, and then run this command again"
+	hint := remedy.Stepf("run this command again when it is on. If it cannot be dialled, it can call this machine: send your friend the printed line for %v, and then run this command again",
+		remedy.Command{"offsite", "keep", "--call", "LINE"}).When("if it is off")
 	if !isPublic {
-		hint += ". But this machine has no open port on the internet either. Unless you share a network, " + hintNeither
+		hint = remedy.Stepf("%v. But this machine has no open port on the internet either. Unless you share a network, %s", hint, hintNeither)
 	}
-	return exit.WithHint(fmt.Errorf("nothing was changed: %w", failure), exit.Network, hint)
+	return exit.WithRemedy(fmt.Errorf("nothing was changed: %w", failure), exit.Network, hint)
 }
 
 // describeFriend says what the copy depends on. Space is zero in a dry run.
@@ -149,7 +150,7 @@ func (a *adding) describeFriend(ctx context.Context, c offsite.Config, space rem
 // tellCalls says what a recovery needs where only this machine can be dialled, and leads to a host name.
 func (a *adding) tellCalls(at remote.Address) {
 	if at.MayChange() {
-		a.paragraph("His address is " + at.Host() + ", which can change at home; " + health.HintFriendHostName + ".")
+		a.paragraph(a.Sprintf("His address is %s, which can change at home; %v.", at.Host(), health.HintFriendHostName()))
 	}
 	if calls, isCalled := at.Calls(); isCalled {
 		a.paragraph(fmt.Sprintf("His machine calls this one, on TCP port %d. So a recovery needs a machine with that port open, "+
@@ -175,7 +176,7 @@ func explainFriend(err error, at remote.Address) error {
 	case offsite.IsAway(err):
 		return exit.WithRemedy(err, exit.Network, health.NextForFriendAway(at, fromcopy.Known().At(at).Argument())...)
 	case errors.Is(err, remote.ErrAnswer), remote.IsAnswered(err):
-		return exit.WithHint(err, exit.Failed, "ask your friend what holdfast offsite keep shows, and to look at its log")
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("ask your friend what %v shows, and to look at its log", remedy.Command{"offsite", "keep"}))
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/remote"
 )
 
@@ -53,8 +53,8 @@ func (f keyFile) read(ctx context.Context, a *cli.App, at remote.Address) (key r
 func (a *adding) mayKeepTypedKey(ctx context.Context, at remote.Address) (bool, error) {
 	const risk = "do not leave an administrator's key here, or one that an intruder may know"
 	if a.Yes || a.JSON {
-		a.Warn("this machine keeps the key that you have typed if the copy is added; %s; to replace it: holdfast offsite add %s --key-file FILE",
-			risk, shell.Quote(at.String()))
+		a.Warn("this machine keeps the key that you have typed if the copy is added; %s; to replace it: %v",
+			risk, remedy.Command{"offsite", "add", at.String(), "--key-file", "FILE"})
 		return true, nil
 	}
 	a.Tell("The copy needs a key that stays on this machine. But " + risk + ".")

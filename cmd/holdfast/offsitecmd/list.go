@@ -75,7 +75,7 @@ func list(a *cli.App) error {
 	if i := slices.IndexFunc(concerns, func(one concern.Concern) bool { return one.Key == health.AskedKey }); i >= 0 {
 		a.Warn("%s", concerns[i])
 	} else if len(records) == 0 && err == nil {
-		a.Say("this vault has no off-site copy; to add one: %s", health.HintOffsite)
+		a.Say("this vault has no off-site copy; to add one: %v", health.HintOffsite())
 	}
 	for _, r := range records {
 		if a.JSON {
@@ -89,7 +89,7 @@ func list(a *cli.App) error {
 		for _, one := range concerns {
 			if one.Key == r.ID {
 				a.PrintFolded("    ", "  "+cmp.Or(prose.Mark(one.NeedsPerson(), "ALARM"), "note")+": "+one.Subject)
-				a.PrintFolded("    ", "  next: "+a.Hints.Complete(one.Next))
+				a.PrintFolded("    ", "  next: "+a.Sprintf("%v", one.Plan()))
 			}
 		}
 	}

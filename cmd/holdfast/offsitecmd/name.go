@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/destination"
 )
 
@@ -42,5 +43,5 @@ func (a *adding) tellName(r destination.Record) {
 		return
 	}
 	a.paragraph("This copy is called " + name + ". To give it your friend's name, run:")
-	a.Printf("%s\n", a.Hints.Complete("  holdfast offsite add "+name+" --name NAME"))
+	a.Printf("  %v\n", remedy.Command{"offsite", "add", name, "--name", "NAME"})
 }

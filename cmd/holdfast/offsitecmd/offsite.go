@@ -15,7 +15,6 @@ import (
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/shell"
 	"holdfast/offsite"
 	"holdfast/offsite/destination"
 	"holdfast/offsite/remote"
@@ -77,14 +76,14 @@ func named(all []destination.Record, text string) ([]destination.Record, error) 
 	if name, err := destination.ParseName(text); err == nil {
 		given = name + " (as a folder: " + given + ")"
 	}
-	return nil, exit.WithHint(fmt.Errorf("%w: %s", destination.ErrUnknown, given), exit.Usage, "to see the copies: holdfast offsite list")
+	return nil, exit.WithRemedy(fmt.Errorf("%w: %s", destination.ErrUnknown, given), exit.Usage, remedy.Stepf("to see the copies: %v", remedy.Command{"offsite", "list"}))
 }
 
 const resendNow remedy.Kind = "offsite_resend_now"
 
 // explain gives the failure of a destination its exit code and its next step.
 func explain(err error, at remote.Address) error {
-	again := "holdfast offsite add " + shell.Quote(at.String())
+	again := remedy.Command{"offsite", "add", at.String()}
 	switch {
 	case errors.Is(err, offsite.ErrVault), errors.As(err, new(exit.Hinted)): // its cause has its own
 	case errors.Is(err, destination.ErrName):
@@ -100,7 +99,7 @@ func explain(err error, at remote.Address) error {
 	case errors.Is(err, remote.ErrRefused):
 		return exit.WithRemedy(err, exit.NoRight, remedy.Remedy{Kind: health.SeeProvider, Text: "check the key and its rights at the provider, then give it with --key-file"})
 	case errors.Is(err, remote.ErrNoCredentials):
-		return exit.WithHint(err, exit.Config, "give the key: "+again+" --key-file FILE")
+		return exit.WithRemedy(err, exit.Config, remedy.Stepf("give the key: %v", again.With("--key-file", "FILE")))
 	case errors.Is(err, remote.ErrNoBucket):
 		return exit.WithRemedy(err, exit.Config, remedy.Remedy{Kind: health.SeeProvider, Text: "check the address, or make the bucket at the provider, with object lock enabled"})
 	case errors.Is(err, remote.ErrClock):
@@ -114,7 +113,7 @@ func explain(err error, at remote.Address) error {
 	case errors.Is(err, offsite.ErrNameTaken):
 		return exit.WithHint(err, exit.Usage, "give a new folder in it, such as holdfast-copy")
 	case errors.Is(err, destination.ErrBusy):
-		return exit.WithHint(err, exit.Busy, "try again when it has ended, or interrupt it with: holdfast offsite stop")
+		return exit.WithRemedy(err, exit.Busy, remedy.Stepf("try again when it has ended, or interrupt it with: %v", remedy.Command{"offsite", "stop"}))
 	case offsite.IsFull(err):
 		return exit.WithRemedy(err, exit.Full, health.NextForFullDisk(at)...)
 	}

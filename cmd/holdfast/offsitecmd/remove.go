@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
+	"holdfast/internal/remedy"
 	"holdfast/offsite"
 	"holdfast/offsite/destination"
 	"holdfast/vault/local"
@@ -54,7 +55,7 @@ func remove(ctx context.Context, a *cli.App, which string) error {
 		return cmp.Or(unread, err)
 	}
 	if len(records) > 1 {
-		return exit.WithHint(fmt.Errorf("%d disks were last seen at %s", len(records), which), exit.Usage, "give the ID that holdfast offsite list shows")
+		return exit.WithRemedy(fmt.Errorf("%d disks were last seen at %s", len(records), which), exit.Usage, remedy.Stepf("give the ID that %v shows", remedy.Command{"offsite", "list"}))
 	}
 	r := records[0]
 	if err := offsite.Remove(limited, c, r.ID); err != nil {
@@ -70,7 +71,7 @@ func tellRemoved(a *cli.App, h local.Home, r destination.Record) {
 		return
 	}
 	if r.Address.IsFriend() {
-		a.PrintFolded("", heading(a, r.Settings)+" is no longer updated. "+spaceText(r, destination.KnownIn(h), a.Clock()))
+		a.PrintFolded("", a.Sprintf("%s is no longer updated. %v", heading(a, r.Settings), spaceText(r, destination.KnownIn(h), a.Clock())))
 		return
 	}
 	a.PrintFolded("", r.Address.String()+" is no longer updated. Its data stays there until you delete it.")
@@ -81,14 +82,14 @@ func tellRemoved(a *cli.App, h local.Home, r destination.Record) {
 
 // spaceText says what becomes of the space at a friend. His command to end it names no copy, so it is advised only
 // while it can hit no other.
-func spaceText(r destination.Record, others []destination.Record, now time.Time) string {
+func spaceText(r destination.Record, others []destination.Record, now time.Time) remedy.Remedy {
 	switch {
 	case slices.ContainsFunc(others, func(other destination.Record) bool { return other.Address.SameFriend(r.Address) }):
-		return "This machine has another copy at the same friend, so do not ask him to end a space unless he can tell the two apart."
+		return remedy.Stepf("This machine has another copy at the same friend, so do not ask him to end a space unless he can tell the two apart.")
 	case r.Failure.Cause == destination.Gone || r.HasEnded(now):
-		return "Your friend no longer keeps it, so he has nothing to do."
+		return remedy.Stepf("Your friend no longer keeps it, so he has nothing to do.")
 	case !r.IsComplete() || r.Former.Vault.Defined():
-		return "The space may also hold the copy of an earlier vault. Tell your friend when you need nothing there any more."
+		return remedy.Stepf("The space may also hold the copy of an earlier vault. Tell your friend when you need nothing there any more.")
 	}
-	return "Your friend gets his space back with: holdfast offsite keep --end --now"
+	return remedy.Stepf("Your friend gets his space back with: %v", remedy.Command{"offsite", "keep", "--end", "--now"})
 }

@@ -19,7 +19,7 @@ func TestAFriendIsToldToEndOnlyTheRemovedCopy(t *testing.T) {
 	gone.Failure.Cause = destination.Gone
 	shared.Former.Vault = ident.SumRaw([]byte("an earlier vault"))
 	for name, r := range map[string]destination.Record{"whole": whole, "gone": gone, "shared": shared, "never made": {}} {
-		if text := spaceText(r, nil, now); strings.Contains(text, "--end") != (name == "whole") {
+		if text := spaceText(r, nil, now); strings.Contains(text.String(), "--end") != (name == "whole") {
 			t.Errorf("%s: %s", name, text)
 		}
 	}

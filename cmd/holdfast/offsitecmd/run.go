@@ -21,7 +21,7 @@ import (
 	"holdfast/gateway"
 	"holdfast/health"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/offsite"
 	"holdfast/offsite/destination"
 )
@@ -102,7 +102,7 @@ func (r *running) inForeground(ctx context.Context, args []string) (err error) {
 		}
 	}
 	if len(records) == 0 && failed == nil {
-		r.Say("this vault has no off-site copy; to add one: %s", health.HintOffsite)
+		r.Say("this vault has no off-site copy; to add one: %v", health.HintOffsite())
 	}
 	if len(records) > 0 {
 		r.commitFirst(ctx)
@@ -169,8 +169,8 @@ func (r *running) noteHealing(result offsite.Result) {
 		r.Warn("%v", left)
 		return
 	}
-	r.unhealed = exit.WithHint(left, exit.Attention, "mend that, and run the command again; meanwhile, restore with: "+
-		"holdfast recover --phrase-file KIT --offsite "+shell.Quote(result.Address.String()))
+	r.unhealed = exit.WithRemedy(left, exit.Attention,
+		remedy.Stepf("mend that, and run the command again; meanwhile, restore with: %v", remedy.Command{"recover", "--phrase-file", "KIT", "--offsite", result.Address.String()}))
 }
 
 func (r *running) lostText(segments int) string {
@@ -190,7 +190,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 		r.tell(result, "away")
 		return nil
 	case errors.Is(err, offsite.ErrWiped):
-		return exit.WithHint(ofCopy(record, err), exit.Failed, health.HintCopyAnew(record))
+		return exit.WithRemedy(ofCopy(record, err), exit.Failed, health.HintCopyAnew(record))
 	case offsite.IsFull(err) && at.IsFriend():
 		return exit.WithRemedy(ofCopy(record, err), exit.Full, health.NextForFullFriend(result.Record)...)
 	case err != nil:
@@ -219,7 +219,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	if result.Harm.Damaged > 0 {
 		return exit.WithRemedy(found, exit.Attention, health.NextForHarm(result.Record)...)
 	}
-	return exit.WithHint(found, exit.Attention, "find the cause; then end the alarm with: holdfast offsite run --verify")
+	return exit.WithRemedy(found, exit.Attention, remedy.Stepf("find the cause; then end the alarm with: %v", remedy.Command{"offsite", "run", "--verify"}))
 }
 
 func (r *running) depth() offsite.Depth { return depthOf(r.verify, r.readAll) }

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/destination"
 )
 
@@ -76,7 +77,7 @@ func (r *running) untilStopped(ctx context.Context, work func(context.Context) e
 		return err
 	}
 	r.Stored.Followed(r.config.Profile.Vault) // or this command would start the next run as it ends
-	return exit.WithHint(cause, exit.Failed, "the copy is not complete yet; to go on with it: holdfast offsite run")
+	return exit.WithRemedy(cause, exit.Failed, remedy.Stepf("the copy is not complete yet; to go on with it: %v", remedy.Command{"offsite", "run"}))
 }
 
 // uploadLimit returns the limit for one copy; 0 is the copy's own. The limit of a backup never raises that.

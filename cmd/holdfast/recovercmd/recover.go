@@ -19,6 +19,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -239,7 +240,7 @@ func claimFrom(ctx context.Context, a *cli.App, args []string, f recoverFlags) (
 			access.WarnOfUnnamed(a, s.Shares)
 		}
 		access.CheckPointer(a, f.published, c.Kit.Entropy.OwnerKey().Public())
-		a.Say("if the kit is lost, holdfast vault move afterwards carries everything into a new vault with a new kit")
+		a.Say("if the kit is lost, %v afterwards carries everything into a new vault with a new kit", remedy.Command{"vault", "move"})
 	}
 	return c, err
 }

@@ -12,12 +12,15 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/p2p/network/invitation"
 	"holdfast/vault/guardian"
 )
 
-const askGuardianAgain = "call the guardian, who makes a new line with holdfast guardian assist --again"
+func askGuardianAgain() remedy.Remedy {
+	return remedy.Stepf("call the guardian, who makes a new line with %v", remedy.Command{"guardian", "assist", "--again"})
+}
 
 // shareRequestMessage is printed by recover for each --guardian, and again when that guardian's share arrives.
 type shareRequestMessage struct {
@@ -41,7 +44,7 @@ func (f *recoverFlags) readLines(a *cli.App) error {
 			_, err = e.Meeting(invitation.Recovery)
 		}
 		if err != nil {
-			return guarding.Explain(fmt.Errorf("--guardian, number %d: %w", i+1, err), askGuardianAgain)
+			return guarding.Explain(fmt.Errorf("--guardian, number %d: %w", i+1, err), askGuardianAgain())
 		}
 		if slices.ContainsFunc(f.lines, func(old invitation.Envelope) bool { return slices.Equal(old.Contents, e.Contents) }) {
 			return exit.Usagef("--guardian: the same line is given twice")
@@ -76,10 +79,10 @@ func (f *recoverFlags) secrets(ctx context.Context, a *cli.App) (access.Secrets,
 			s.Shares = got
 			return s, nil
 		case failed != nil:
-			return s, guarding.Explain(failed, askGuardianAgain)
+			return s, guarding.Explain(failed, askGuardianAgain())
 		case len(got)+open < needed:
-			return s, exit.WithHint(cli.Waiting{Err: fmt.Errorf("the shares of %d guardians are needed, and the command names only %d", needed, len(got)+open)}, exit.Forbidden,
-				"ask another guardian to run holdfast guardian assist; then run the same command with one more --guardian")
+			return s, exit.WithRemedy(cli.Waiting{Err: fmt.Errorf("the shares of %d guardians are needed, and the command names only %d", needed, len(got)+open)}, exit.Forbidden,
+				remedy.Stepf("ask another guardian to run %v; then run the same command with one more --guardian", remedy.Command{"guardian", "assist"}))
 		case !guarding.Asks(a):
 			return s, exit.WithHint(cli.Waiting{Err: fmt.Errorf("%d of %d shares have arrived", len(got), needed)}, exit.Forbidden,
 				"when the guardians have confirmed the words, run the same command again")

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/restorecmd"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
@@ -47,7 +48,7 @@ func recoverMissing(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer d.close()
-			return a.Written(d.missing(c.Context(), f, readData), "free disk space and run the same command again")
+			return a.Written(d.missing(c.Context(), f, readData), remedy.Stepf("free disk space and run the same command again"))
 		},
 	}
 	f.sourceFlags(c)

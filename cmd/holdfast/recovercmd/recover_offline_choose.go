@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/recovery/offline"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -49,7 +50,7 @@ func (d *deadDisks) resolve(ref string, f catalog.Filter) (_ catalog.Snapshot, e
 	}
 	switch {
 	case err != nil:
-		err = exit.WithHint(err, exit.Explain(err).Exit, "name a snapshot by its ID; to list them, run: "+d.Listing)
+		err = exit.WithRemedy(err, exit.Explain(err).Exit, remedy.Stepf("name a snapshot by its ID; to list them, run: %v", d.Hints.Listing))
 	case !snap.Open:
 		err = errSnapshotLost(snap)
 	}

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/recovery/offline"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
@@ -108,7 +109,7 @@ func (d *deadDisks) listLocked(ctx context.Context, t *offline.Table, name strin
 	if err == nil && len(n) == 0 {
 		d.Say("bucket %s has no locked versions", name)
 	}
-	return d.Written(err, "free disk space and run the same command again")
+	return d.Written(err, remedy.Stepf("free disk space and run the same command again"))
 }
 
 // objectsMessage is printed by recover --offline --objects at its end.

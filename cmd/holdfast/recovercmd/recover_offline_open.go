@@ -93,7 +93,7 @@ func isOfStore(v *disks.Volume) bool {
 
 // open reads the vault from the volumes that were found, and says what they have.
 func (d *deadDisks) open(ctx context.Context, cfg offline.Config, f offlineFlags) (err error) {
-	d.Listing = d.listCommand()
+	d.Hints.Listing = d.listCommand()
 	cfg.Disks, cfg.Scratch, cfg.Branch = d.set, d.keepMap(), f.offsite.Branch
 	if cfg.AllKeys = f.searchAll; !f.searchAll {
 		cfg.Budget = &disks.Budget{Limit: time.Minute, Now: time.Now, Spent: d.warnOfSearch}

@@ -138,7 +138,7 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 	if d.offsite != nil {
 		d.offsite.PrintUploads()
 	}
-	return d.Written(context.Cause(ctx), "free disk space and run the same command again")
+	return d.Written(context.Cause(ctx), remedy.Stepf("free disk space and run the same command again"))
 }
 
 // lost says which disks would help and which earlier snapshots are whole, and returns the end of the command.

@@ -21,6 +21,7 @@ import (
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot"
@@ -116,7 +117,7 @@ func (d *deadDisks) restoreRoots(ctx context.Context, t *offline.Table, f offlin
 		d.Emit(sum)
 	} else if sum.Roots > 0 {
 		d.Printf("restored %d of %s to %s\n", sum.Complete, prose.Plural(sum.Roots, "IPFS root"), cli.FileName(f.restore.Options.Target))
-		d.Say("next: holdfast import car FILE, or ipfs dag import FILE")
+		d.Say("next: %v, or ipfs dag import FILE", remedy.Command{"import", "car", "FILE"})
 	}
 	if f.restore.Report != "" {
 		err = writeReport(f.restore.ReportFile(d.App), report.Bytes())

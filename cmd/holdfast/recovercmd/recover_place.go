@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/offsite/layout"
 	"holdfast/offsite/remote"
@@ -163,7 +164,7 @@ func (q placeQuestions) moreDisks(ctx context.Context) error {
 
 func (q placeQuestions) friend(ctx context.Context) error {
 	q.Tell("Ask your friend to run this command, and to send you the line that it prints:")
-	cli.Writef(q.Err, "  holdfast offsite keep --address-line\n")
+	cli.Writef(q.Err, "  %v\n", remedy.Command{"offsite", "keep", "--address-line"})
 	return q.until(ctx, "That line, or the address that begins with friend:", func(answer string) error {
 		if at, _, err := fromcopy.ReadAddress(answer, strings.NewReader("")); err != nil || !at.IsFriend() {
 			return errors.New("that is no whole line or address of a friend")
@@ -189,7 +190,7 @@ func (q placeQuestions) bucket(ctx context.Context) error {
 
 // network leaves the question to waysIn, which guardians are asked too.
 func (q placeQuestions) network(context.Context) error {
-	q.Tell("Ask any operator of the network for the output of: holdfast node address")
+	q.Tell(q.Sprintf("Ask any operator of the network for the output of: %v", remedy.Command{"node", "address"}))
 	q.flags.inNetwork = true
 	return nil
 }

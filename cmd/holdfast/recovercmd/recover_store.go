@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
 	"holdfast/p2p/denial"
@@ -53,6 +54,7 @@ func (f recoverFlags) withStoreHint(err error, kit local.Kit) error {
 		err = silentStoreError{err}
 	}
 	named := prose.Mark(len(kit.Disks) > 0, " (the kit names "+prose.Some(kit.Disks)+")")
-	return exit.WithHint(err, exit.Network, "this vault began on your own disks: add --store DIR for each one that you have"+named+
-		"; if friends hold it now, add --bootstrap with the line of their holdfast node address")
+	return exit.WithRemedy(err, exit.Network,
+		remedy.Stepf("this vault began on your own disks: add --store DIR for each one that you have%s", named),
+		remedy.Stepf("add --bootstrap with the line of their %v", remedy.Command{"node", "address"}).When("if friends hold it now"))
 }

@@ -30,7 +30,7 @@ func TestAStoreThatIsGoneGetsAShortError(t *testing.T) {
 		if strings.Contains(told.Message, "greet") != c.detailed {
 			t.Errorf("%s: the message is %q", name, told.Message)
 		}
-		if told.Exit != exit.Network || !strings.Contains(told.Hint, "--store DIR") || !errors.Is(err, c.cause) {
+		if told.Exit != exit.Network || !strings.Contains(told.Hint.String(), "--store DIR") || !errors.Is(err, c.cause) {
 			t.Errorf("%s: the exit code, the hint or the cause is lost: %+v", name, told)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot"
@@ -92,7 +93,7 @@ func (r *Remains) read(ctx context.Context, use func(context.Context, inspectcmd
 	d.readLittle()
 	d.passOverArriving()
 	if err = use(ctx, d); err != nil && exit.Explain(err).Exit == exit.Lost {
-		return exit.WithHint(err, exit.Lost, "try another copy, more disks, or another snapshot; to list them, run: "+d.Listing)
+		return exit.WithRemedy(err, exit.Lost, remedy.Stepf("try another copy, more disks, or another snapshot; to list them, run: %v", d.Hints.Listing))
 	}
 	return cmp.Or(err, d.doubt)
 }
@@ -133,7 +134,7 @@ func (d *deadDisks) Candidates(f catalog.Filter) []catalog.Snapshot {
 	d.tellPassed(choice)
 	d.noteDoubts(d.absentOf(choice))
 	if d.HasBuckets() {
-		d.Warn("the vault's buckets were not searched; holdfast recover --bucket NAME restores one; to list them, run: %s", d.Listing)
+		d.Warn("the vault's buckets were not searched; %v restores one; to list them, run: %v", remedy.Command{"recover", "--bucket", "NAME"}, d.Hints.Listing)
 	}
 	return catalog.Matching(d.Kept(), f)
 }
@@ -149,8 +150,8 @@ func (d *deadDisks) noteDoubts(signs []error) {
 	case slices.ContainsFunc(d.LaterElsewhere(), func(s offline.Snapshot) bool { return !s.IsBucketCommit() }):
 		d.doubt = exit.WithHint(errors.New(lacks+": another branch has later data"), exit.Lost, "choose one of the branches above with --branch ID")
 	case len(signs) > 0:
-		d.doubt = exit.WithHint(errors.New(lacks+": snapshots seem to be missing"), exit.Lost,
-			"try another copy or more disks; to list the snapshots that are here, run: "+d.Listing)
+		d.doubt = exit.WithRemedy(errors.New(lacks+": snapshots seem to be missing"), exit.Lost,
+			remedy.Stepf("try another copy or more disks; to list the snapshots that are here, run: %v", d.Hints.Listing))
 	}
 }
 
@@ -196,9 +197,6 @@ func (f offlineFlags) sourceArgs(address string) []string {
 }
 
 // listCommand returns the command that lists the snapshots.
-func (d *deadDisks) listCommand() string {
-	if d.offsite == nil {
-		return commandOf([]string{"recover", "--list", "--offline"}, d.source)
-	}
-	return commandOf([]string{"recover", "--list"}, d.source)
+func (d *deadDisks) listCommand() remedy.Command {
+	return remedy.Command{"recover", "--list"}.WithIf(d.offsite == nil, "--offline").With(d.source...)
 }

@@ -18,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/retention"
 	"holdfast/vault"
@@ -124,7 +125,8 @@ func followChoice(ctx context.Context, a *cli.App, s *vault.Session, choice forg
 	warnUnmatchedTags(a, f, choice)
 	for _, k := range choice.Contested {
 		kept := choice.Spares(k)
-		a.Warn("request %.8s asks to delete %s that this policy keeps, such as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), prose.Plural(len(kept), "snapshot"), kept[0], k.ID())
+		a.Warn("request %.8s asks to delete %s that this policy keeps, such as %.8s; it is not carried out here; next: %v",
+			k.ID(), prose.Plural(len(kept), "snapshot"), kept[0], remedy.Command{"release", "show", fmt.Sprintf("%.8s", k.ID())})
 	}
 	if err := checkAskedVersions(ctx, s, choice); err != nil {
 		return err
@@ -170,8 +172,9 @@ func checkAskedVersions(ctx context.Context, s *vault.Session, c forget.Choice) 
 		return nil
 	}
 	v := versions[0]
-	return exit.WithHint(fmt.Errorf("nothing was changed: request %.8s asks to delete %.8s, another version of snapshot %.8s, so both would go", v.Request.Hex(), v.Other, v.Named),
-		exit.Usage, fmt.Sprintf("to delete both, name both; to keep %.8s, first run: holdfast release veto %.8s", v.Other, v.Request.Hex()))
+	return exit.WithRemedy(fmt.Errorf("nothing was changed: request %.8s asks to delete %.8s, another version of snapshot %.8s, so both would go", v.Request.Hex(), v.Other, v.Named),
+		exit.Usage,
+		remedy.Stepf("to delete both, name both; to keep %.8s, first run: %v", v.Other, remedy.Command{"release", "veto", fmt.Sprintf("%.8s", v.Request.Hex())}))
 }
 
 // tellPreview says that nothing was changed. A script made for restic expects otherwise, and gets a warning.
@@ -217,7 +220,8 @@ func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choic
 	waiting, err := deleting.CarryOut(ctx, a, s, func(k requests.Case) bool {
 		covers := c.Covers(k)
 		if !covers && c.Concerns(k) && k.State.Open() && len(c.Spares(k)) == 0 {
-			a.Say("request %.8s also names snapshots outside this selection, and is not carried out; next: holdfast release show %.8s", k.ID(), k.ID())
+			a.Say("request %.8s also names snapshots outside this selection, and is not carried out; next: %v",
+				k.ID(), remedy.Command{"release", "show", fmt.Sprintf("%.8s", k.ID())})
 		}
 		return covers
 	})
@@ -230,7 +234,7 @@ func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choic
 	for _, k := range waiting {
 		a.Say("request %.8s is %s: %s; the same command carries it out when it has passed", k.ID(), k.State, k.Why)
 		if k.NeedsAttention() {
-			a.Say("%s; %s", newstext.WaitsFor(k, s.Replica.Charter()), announce.ForErr(a, newstext.WhoMayVeto(k, s.Replica.Charter())))
+			a.Say("%s; %s", newstext.WaitsFor(k, s.Replica.Charter()), announce.ForErr(a, a.Sprintf("%v", newstext.WhoMayVeto(k, s.Replica.Charter()))))
 		}
 	}
 	if text := later(c, ""); text != "" {

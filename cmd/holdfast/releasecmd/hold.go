@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -59,7 +60,8 @@ func HoldCommand(a *cli.App) *cobra.Command {
 // end checks the command line, and returns when the hold ends.
 func (f holdFlags) end(args []string, now time.Time) (time.Time, error) {
 	if len(args) == 0 || f.until == "" {
-		return time.Time{}, exit.Usagef("name the snapshots and the end of the hold, such as: holdfast hold latest --until 7y")
+		return time.Time{}, exit.WithRemedy(errors.New("name the snapshots and the end of the hold"), exit.Usage,
+			remedy.Stepf("for example: %v", remedy.Command{"hold", "latest", "--until", "7y"}))
 	}
 	until, err := typed.ParseLeast(f.until, now)
 	switch {
@@ -137,11 +139,14 @@ func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
 func explainHold(err error) error {
 	switch {
 	case errors.Is(err, vault.ErrNoHolds):
-		return exit.WithHint(err, exit.Forbidden, "upgrade the vault, then repeat this command: "+deleting.HintUpgrade)
+		return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("upgrade the vault, then repeat this command: %v", deleting.HintUpgrade()))
 	case errors.Is(err, ledger.ErrSetting):
-		return exit.WithHint(err, exit.Forbidden, "leave out --strict, or raise the limit: holdfast vault change --strict-holds TIME --phrase-file FILE")
+		return exit.WithRemedy(err, exit.Forbidden,
+			remedy.Stepf("leave out --strict, or raise the limit: %v", remedy.Command{"vault", "change", "--strict-holds", "TIME", "--phrase-file", "FILE"}))
 	case errors.Is(err, ledger.ErrReleasing):
-		return exit.WithHint(err, exit.Forbidden, "holdfast release list shows the deletion; if it is not certified, end it and repeat this command: holdfast vault change --renew --phrase-file FILE")
+		return exit.WithRemedy(err, exit.Forbidden,
+			remedy.Stepf("%v shows the deletion", remedy.Command{"release", "list"}),
+			remedy.Stepf("end it and repeat this command: %v", remedy.Command{"vault", "change", "--renew", "--phrase-file", "FILE"}).When("if it is not certified"))
 	}
 	return err
 }
@@ -170,7 +175,7 @@ func holdKept(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice
 		}
 	}
 	if len(added) > 0 {
-		a.Say("held %s; holdfast hold list shows until when", prose.Plural(len(added), "snapshot"))
+		a.Say("held %s; %v shows until when", prose.Plural(len(added), "snapshot"), remedy.Command{"hold", "list"})
 	}
 	return explainHold(err)
 }
@@ -211,7 +216,7 @@ func listHolds(ctx context.Context, a *cli.App, accept bool) error {
 	a.Say("%s held", cmp.Or(kinds.Handled(), datakind.Snapshots.Count(0)))
 	if states > 0 {
 		kinds.Cover(datakind.BucketObjects, datakind.IPFSRoots)
-		a.Say("%s of the buckets held; to read one: %s --at TIME", prose.Plural(states, "state"), snaps.HintRestoreBucket)
+		a.Say("%s of the buckets held; to read one: %v", prose.Plural(states, "state"), snaps.HintRestoreBucket().With("--at", "TIME"))
 	} else if s.Catalog.HasBuckets() {
 		kinds.Leave("without a lock they have no holds, and the retention protects them", datakind.BucketObjects, datakind.IPFSRoots)
 	}
@@ -226,7 +231,7 @@ func listHolds(ctx context.Context, a *cli.App, accept bool) error {
 			return err
 		}
 	}
-	return a.Written(nil, "free disk space and run the same command again")
+	return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 }
 
 // holdMessage is printed by hold, hold list and forget --hold. It sums up the holds of one snapshot.

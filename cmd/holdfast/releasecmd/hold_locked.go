@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"holdfast/bucket/tablestore"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault"
@@ -40,10 +40,10 @@ func listLockedHolds(ctx context.Context, a *cli.App, s *vault.Session, st poll.
 	case err != nil:
 		r.Leave("their holds are listed, but not all could be counted: "+prose.OneLine(err.Error()), datakind.LockedVersions)
 	case waiting > 0:
-		r.Leave(fmt.Sprintf("the gateway's next upkeep makes the holds of %d; holdfast bucket locked lists all", waiting),
+		r.Leave(a.Sprintf("the gateway's next upkeep makes the holds of %d; %v lists all", waiting, remedy.Command{"bucket", "locked"}),
 			datakind.LockedVersions)
 	case held > 0:
-		a.Say("holdfast bucket locked lists the locked versions")
+		a.Say("%v lists the locked versions", remedy.Command{"bucket", "locked"})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/replica"
@@ -29,7 +30,7 @@ func holdObjectsCommand(a *cli.App) *cobra.Command {
 			if err := holdObjects(c.Context(), s); err != nil {
 				return err
 			}
-			a.Say("no object can expire; holdfast hold list shows the holds")
+			a.Say("no object can expire; %v shows the holds", remedy.Command{"hold", "list"})
 			return nil
 		},
 	}

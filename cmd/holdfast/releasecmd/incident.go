@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/incident"
@@ -78,10 +79,10 @@ func exportIncident(ctx context.Context, a *cli.App, f access.PlaceFlags) error 
 	}
 	warnGaps(a, r)
 	if !r.Sealed || !r.Enough {
-		return exit.AwaitNodes(fmt.Errorf("%w: the export was written, but has gaps", poll.ErrNoQuorum), exit.Network, "keep this file, and export again to another when more operators are up")
+		return exit.AwaitNodes(fmt.Errorf("%w: the export was written, but has gaps", poll.ErrNoQuorum), exit.Network, remedy.Stepf("keep this file, and export again to another when more operators are up"))
 	}
 	a.Say("exported %s and %s; note the fingerprint apart from the file: %s", prose.Plural(len(r.Requests), "request"), prose.Plural(len(r.Events), "event"), r.Fingerprint)
-	a.Say("to check it: holdfast incident verify FILE --vault %s", r.Vault)
+	a.Say("to check it: %v", remedy.Command{"incident", "verify", "FILE", "--vault", r.Vault})
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
@@ -64,7 +65,7 @@ func PrintCases(a *cli.App, cases []requests.Case, ch ledger.Charter, all bool) 
 		a.Say("no request is open")
 		return
 	}
-	a.Say("%s open; next: holdfast release show REQUEST", prose.Plural(open, "request"))
+	a.Say("%s open; next: %v", prose.Plural(open, "request"), remedy.Command{"release", "show", "REQUEST"})
 }
 
 func releaseShow(a *cli.App) *cobra.Command {
@@ -137,6 +138,6 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 	}
 	deleting.PrintNext(a, "", k, ch, f)
 	if k.State.Open() {
-		a.Say("%s", newstext.WhoMayVeto(k, ch))
+		a.Say("%v", newstext.WhoMayVeto(k, ch))
 	}
 }

@@ -3,6 +3,7 @@ package releasecmd
 import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/devices"
 )
@@ -17,9 +18,10 @@ func printUnfinished(a *cli.App, list []devices.Unfinished) {
 		a.Printf("held back: the data of entry %.8s of device %s, which was begun %s and never finished (%d members have voted for it)\n",
 			u.Entry.Hex(), u.Name, since, u.Members)
 		if u.Revoked {
-			a.Say("the device is revoked; a change of the rules cancels the entry: holdfast vault change --renew --phrase-file FILE")
+			a.Say("the device is revoked; a change of the rules cancels the entry: %v", remedy.Command{"vault", "change", "--renew", "--phrase-file", "FILE"})
 			continue
 		}
-		a.Say("the next backup of that machine resolves this; if the machine is gone: holdfast vault device revoke %s --phrase-file FILE", prose.Short(u.Device.String()))
+		a.Say("the next backup of that machine resolves this; if the machine is gone: %v",
+			remedy.Command{"vault", "device", "revoke", prose.Short(u.Device.String()), "--phrase-file", "FILE"})
 	}
 }

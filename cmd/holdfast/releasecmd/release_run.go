@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
 )
@@ -35,8 +36,8 @@ func releaseRun(a *cli.App) *cobra.Command {
 					return err
 				}
 				if k.PartlyUndone {
-					return exit.WithHint(fmt.Errorf("request %.8s is partly undone and deletes nothing more", k.ID()), exit.Forbidden,
-						"see what is still deleted: holdfast release show "+k.ID()[:8])
+					return exit.WithRemedy(fmt.Errorf("request %.8s is partly undone and deletes nothing more", k.ID()), exit.Forbidden,
+						remedy.Stepf("see what is still deleted: %v", remedy.Command{"release", "show", k.ID()[:8]}))
 				}
 				if !k.State.Open() && k.State != ledger.StateCertified {
 					return exit.WithHint(deleting.WaitsFor(k), exit.Forbidden, "the request has failed; make a new one")

@@ -16,6 +16,7 @@ import (
 	"holdfast/health/newstext"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -132,7 +133,7 @@ func tag(ctx context.Context, a *cli.App, refs []string, f tagFlags, edit catalo
 func warnRequested(ctx context.Context, a *cli.App, s *vault.Session, tagged []catalog.Snapshot, added string, kinds ...ledger.RequestKind) {
 	cases, err := s.Requests.Cases(ctx)
 	if err != nil {
-		a.Warn("cannot look for deletion requests, which %s does not stop: %v; next: holdfast release list", added, err)
+		a.Warn("cannot look for deletion requests, which %s does not stop: %v; next: %v", added, err, remedy.Command{"release", "list"})
 	}
 	chosen := map[ident.CID]bool{}
 	for _, snap := range tagged {
@@ -141,7 +142,7 @@ func warnRequested(ctx context.Context, a *cli.App, s *vault.Session, tagged []c
 	for _, k := range cases {
 		named := slices.DeleteFunc(slices.Clone(k.Request.Targets), func(t ident.CID) bool { return !chosen[t] })
 		if k.State.Open() && len(named) > 0 && slices.Contains(kinds, k.Request.Kind) {
-			a.Warn("request %.8s asks to delete %d of these snapshots, such as %.8s, and %s does not stop it; %s",
+			a.Warn("request %.8s asks to delete %d of these snapshots, such as %.8s, and %s does not stop it; %v",
 				k.ID(), len(named), named[0].Hex(), added, newstext.WhoMayVeto(k, s.Replica.Charter()))
 		}
 	}
@@ -216,7 +217,7 @@ func tagLog(ctx context.Context, a *cli.App) error {
 				r.Device, c.Of, strings.Join(c.Add, ","), strings.Join(c.Remove, ","))
 		}
 	}
-	return a.Written(err, "free disk space and run the same command again")
+	return a.Written(err, remedy.Stepf("free disk space and run the same command again"))
 }
 
 // retaggedMessage is printed by tag for each snapshot whose tags change.

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -42,7 +43,7 @@ func (t openTrash) incomplete() error {
 	if t.Doubt == nil {
 		return nil
 	}
-	return exit.AwaitNodes(fmt.Errorf("there may be more in the trash: %w", t.Doubt), exit.Network, "run the same command again when more operators answer")
+	return exit.AwaitNodes(fmt.Errorf("there may be more in the trash: %w", t.Doubt), exit.Network, remedy.Stepf("run the same command again when more operators answer"))
 }
 
 // inTrash opens the trash for do: through this machine's device, or as a visitor.
@@ -118,8 +119,8 @@ func listTrash(ctx context.Context, a *cli.App, t openTrash) error {
 		}
 		return nil
 	}
-	a.Say("%s in the trash; next: holdfast trash undo SNAP, or --all", prose.Plural(len(all), "snapshot"))
-	return a.Written(nil, "free disk space and run the same command again")
+	a.Say("%s in the trash; next: %v, or --all", prose.Plural(len(all), "snapshot"), remedy.Command{"trash", "undo", "SNAP"})
+	return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 }
 
 func entriesOf(all []requests.Trashed) (entries []ident.CID) {

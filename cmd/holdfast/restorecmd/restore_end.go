@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/snapshot"
 	"holdfast/vault/restore"
 )
@@ -29,7 +30,7 @@ func (r *Restoring) exitOf(out restore.Outcome) error {
 	case restore.Lost:
 		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out, r.ErrTerms))
 	case restore.OutOfReach:
-		return exit.AwaitNodes(errNotRestored, exit.OutOfReach, "run the same command again when more nodes are up; it continues")
+		return exit.AwaitNodes(errNotRestored, exit.OutOfReach, remedy.Stepf("run the same command again when more nodes are up; it continues"))
 	case restore.Failed:
 		if out.Failed == out.Withheld {
 			return exit.WithHint(errNotRestored, exit.Unread, "to get those files too, give --target an empty folder")

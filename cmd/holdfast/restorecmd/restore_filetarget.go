@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/backupflags"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/filetarget"
@@ -74,16 +75,16 @@ func explainTarget(a *cli.App, target string, err error) error {
 	} else if !errors.Is(err, linkguard.ErrForeignLink) {
 		return err
 	}
-	hint := "restore into a folder: " + commandLine(a.Args).withTarget(target, unusedFolder("restored")).String()
+	hint := remedy.Stepf("restore into a folder: %s", commandLine(a.Args).withTarget(target, unusedFolder("restored")).String())
 	switch {
 	case refused == nil:
-		return exit.WithHint(fmt.Errorf("the target was refused: %w", err), exit.Failed, "if you trust that link, name the folder that it leads to; or "+hint)
+		return exit.WithRemedy(fmt.Errorf("the target was refused: %w", err), exit.Failed, remedy.Stepf("if you trust that link, name the folder that it leads to; or %v", hint))
 	case errors.Is(err, filetarget.ErrSpecial):
-		hint = "holdfast dump writes a file to standard output; or " + hint
+		hint = remedy.Stepf("%v writes a file to standard output; or %v", remedy.Command{"dump"}, hint)
 	case errors.Is(err, filetarget.ErrOtherName):
-		hint = "to replace it, name the file as SNAP:FILE; or " + hint
+		hint = remedy.Stepf("to replace it, name the file as SNAP:FILE; or %v", hint)
 	case errors.Is(err, filetarget.ErrLink):
-		hint = "--overwrite always replaces the link with the file; or " + hint
+		hint = remedy.Stepf("--overwrite always replaces the link with the file; or %v", hint)
 	}
-	return exit.WithHint(fmt.Errorf("nothing was restored: %w", err), exit.Failed, hint)
+	return exit.WithRemedy(fmt.Errorf("nothing was restored: %w", err), exit.Failed, hint)
 }

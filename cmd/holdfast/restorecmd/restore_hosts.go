@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -57,14 +58,14 @@ func (r *Restoring) tellLeftOut(ctx context.Context, s *vault.Session, hosts cat
 		r.Warn("not restored, because all matching snapshots were deleted: host %s", prose.Some(out.Deleted))
 	}
 	if s.Catalog.HasBuckets() && !r.flags.filter.Chooses() {
-		r.Warn("the vault's buckets are not restored with its snapshots; for each of them, run %s", snaps.HintRestoreBucket)
+		r.Warn("the vault's buckets are not restored with its snapshots; for each of them, run %v", snaps.HintRestoreBucket())
 	}
 	var later []string
 	for _, snap := range out.Later {
 		later = append(later, fmt.Sprintf("%s of host %s", snaps.SourceText(snap), snap.Info.Host))
 	}
 	if len(later) > 0 {
-		r.Warn("no snapshot up to %s holds all of %s; holdfast snapshots lists the later ones", typed.FormatTime(r.flags.filter.At), prose.Some(later))
+		r.Warn("no snapshot up to %s holds all of %s; %v lists the later ones", typed.FormatTime(r.flags.filter.At), prose.Some(later), remedy.Command{"snapshots"})
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
@@ -48,7 +49,7 @@ func (r *Restoring) tellLossChoice(out restore.Outcome) {
 		r.Tell("To get the files as they were before the loss, at " + typed.FormatTime(losses[i].Last.When()) + ", run:")
 		cli.Writef(r.Err, "  %s\n", m.CommandBefore) // in one line, to be copied
 	} else {
-		r.Warn("the last snapshot before the loss is not in this vault; holdfast snapshots lists the others")
+		r.Warn("the last snapshot before the loss is not in this vault; %v lists the others", remedy.Command{"snapshots"})
 		r.PointToOldVaults()
 	}
 	r.Tell("If the loss was intended, and you want the files as they were after it, run:")
@@ -108,7 +109,7 @@ func (f *RestoreFlags) Using(ctx context.Context, a *cli.App, src restore.Source
 	}
 	chosen, err := src.Using(ctx, hosts, named)
 	if err != nil {
-		return hosts, exit.WithHint(fmt.Errorf("--use-snapshot: %w", err), exit.Usage, "name another one; holdfast snapshots lists them")
+		return hosts, exit.WithRemedy(fmt.Errorf("--use-snapshot: %w", err), exit.Usage, remedy.Stepf("name another one; %v lists them", remedy.Command{"snapshots"}))
 	}
 	for _, added := range catalog.AddedSince(hosts, chosen) {
 		a.WarnAs(messages.WarnNotRestored, "left out: %s, which only a later snapshot has whole; to get it, name that snapshot as %.8s:%s",

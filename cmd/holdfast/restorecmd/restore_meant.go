@@ -3,7 +3,6 @@ package restorecmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/snapshot"
@@ -45,17 +45,17 @@ func (r *Restoring) withMeantPath(ctx context.Context, s *vault.Session, arg str
 	if !found {
 		return err
 	}
-	hint := fmt.Sprintf("snapshot %.8s of host %s, made at %s, has %s", m.snap.ID(), m.snap.Info.Host, typed.FormatTime(m.snap.When()), cli.FileName(m.path))
+	hint := remedy.Stepf("snapshot %.8s of host %s, made at %s, has %s", m.snap.ID(), m.snap.Info.Host, typed.FormatTime(m.snap.When()), cli.FileName(m.path))
 	if m.several {
-		hint += ", and holdfast find lists the other matches"
+		hint = remedy.Stepf("%v, and %v lists the other matches", hint, remedy.Command{"find"})
 	}
 	better := m.snap.ID()[:8] + ":" + m.path
 	if words := withArgument(r.Args, arg, better); words != nil && !r.flags.Options.Delete { // it may be another folder than was meant
-		hint += "; to restore it, run: " + shell.Words(append([]string{"holdfast"}, words...)...)
+		hint = remedy.Stepf("%v; to restore it, run: %s", hint, shell.Words(append([]string{"holdfast"}, words...)...))
 	} else {
-		hint += "; if you mean that one, name it as " + shell.Quote(better)
+		hint = remedy.Stepf("%v; if you mean that one, name it as %s", hint, shell.Quote(better))
 	}
-	return exit.WithHint(err, exit.Explain(err).Exit, hint)
+	return exit.WithRemedy(err, exit.Explain(err).Exit, hint)
 }
 
 // readArgument parts SNAP:PATH, and also takes the forms PATH and HOST:PATH of history. The path is empty if there is none.

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/poll"
 	"holdfast/recovery/settings"
 	"holdfast/snapshot"
@@ -124,14 +125,14 @@ func explainRefusal(err error, snap catalog.Snapshot) error {
 	case errors.As(err, &refused) && snap.Bucket != "":
 		return explainBucketRefusal(refused)
 	case errors.As(err, &refused):
-		hint := "restore without --delete, or choose another snapshot: holdfast snapshots"
+		hint := remedy.Stepf("restore without --delete, or choose another snapshot: %v", remedy.Command{"snapshots"})
 		if errors.Is(err, snapshot.ErrRelative) {
-			hint = "restore into an empty folder, without --delete"
+			hint = remedy.Stepf("restore into an empty folder, without --delete")
 		}
 		if errors.Is(err, restorer.ErrExclusionsUnknown) {
-			hint = "repeat all of that backup's exclusions with --exclude or --exclude-file, or add --nothing-excluded if it had none; --dry-run then lists what would be deleted"
+			hint = remedy.Stepf("repeat all of that backup's exclusions with --exclude or --exclude-file, or add --nothing-excluded if it had none; --dry-run then lists what would be deleted")
 		}
-		return exit.WithHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), refused.Why), exit.Usage, hint)
+		return exit.WithRemedy(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), refused.Why), exit.Usage, hint)
 	case errors.Is(err, restorer.ErrDeleteUnsafe):
 		return exit.WithHint(err, exit.Usage, "restore without --delete, or into another folder")
 	}

@@ -6,6 +6,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 )
@@ -14,17 +15,20 @@ import (
 // it: the last backup before a disk has failed lacks most, and earlier ones have it.
 func TellUnread(a *cli.App, snap catalog.Snapshot, sub string, o restorer.Options) {
 	if snap.Info.Partial {
-		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s is partial: it lacks what its backup had not finished yet; holdfast snapshots lists the others", snap.ID())
+		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s is partial: it lacks what its backup had not finished yet; %v lists the others", snap.ID(), remedy.Command{"snapshots"})
 	}
 	if snap.Omits(sub) {
 		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s lacks the content of %s: it was excluded from the backup", snap.ID(), sub)
 	}
 	if count, first := restorer.UnreadIn(snap.Info, sub, o); count > 0 {
-		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s lacks %s that the backup could not read, such as %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), prose.Plural(int(count), "item"), first.Path, first.Error)
+		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s lacks %s that the backup could not read, such as %s: %s; earlier ones may have them: %v",
+			snap.ID(), prose.Plural(int(count), "item"), first.Path, first.Error, remedy.Command{"snapshots"})
 	} else if _, more := snap.Info.Missing(); more {
-		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s may lack files here: the backup could not read more items than it names; earlier ones may have them: holdfast snapshots", snap.ID())
+		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s may lack files here: the backup could not read more items than it names; earlier ones may have them: %v",
+			snap.ID(), remedy.Command{"snapshots"})
 	} else if first, found := restorer.UnreadAround(snap.Info, sub, o); found {
-		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s may lack files that match --include: the backup could not read %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), first.Path, first.Error)
+		a.WarnAs(messages.WarnSnapshotLacks, "snapshot %.8s may lack files that match --include: the backup could not read %s: %s; earlier ones may have them: %v",
+			snap.ID(), first.Path, first.Error, remedy.Command{"snapshots"})
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 )
@@ -155,8 +156,8 @@ func vaultFromRepo(a *cli.App, repo, file string) error {
 		}
 	}
 	if strings.ContainsAny(repo, `/\:`) { // not shown: a URL may hold a password
-		return exit.WithHint(errors.New("the repository is given as a path or URL, and not as the name of a vault"), exit.NoVault,
-			"set --repo or RESTIC_REPOSITORY to a name from holdfast vault list")
+		return exit.WithRemedy(errors.New("the repository is given as a path or URL, and not as the name of a vault"), exit.NoVault,
+			remedy.Stepf("set --repo or RESTIC_REPOSITORY to a name from %v", remedy.Command{"vault", "list"}))
 	}
 	a.Vault = cmp.Or(repo, a.Vault)
 	return nil

@@ -61,7 +61,7 @@ func TestInterruptedResticImportSaysWhatIsKept(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	tally := carrycmd.ImportTally{States: map[restic.State]int{restic.Imported: 4}}
-	if e := exit.Explain(exit.InterruptedError{Err: tally.CutShort(ctx, &backuprun.Interrupted{})}); e.Exit != exit.Interrupted || !strings.HasPrefix(e.Hint, "4 snapshots imported") {
+	if e := exit.Explain(exit.InterruptedError{Err: tally.CutShort(ctx, &backuprun.Interrupted{})}); e.Exit != exit.Interrupted || !strings.HasPrefix(e.Hint.String(), "4 snapshots imported") {
 		t.Errorf("%+v", e)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/vault/local"
 )
 
@@ -69,12 +70,12 @@ func resticCommands(a *cli.App) []*cobra.Command {
 			return nil
 		}),
 		verb("prune", "do nothing: nodes free the space of deleted snapshots", 0, func(*cobra.Command, []string, local.Profile) error {
-			a.Warn("prune has no effect: holdfast forget --prune deletes snapshots, and holdfast compact repacks what is left")
+			a.Warn("prune has no effect: %v deletes snapshots, and %v repacks what is left", remedy.Command{"forget", "--prune"}, remedy.Command{"compact"})
 			return nil
 		}),
 		verb("init", "say whether the vault exists", 0, func(_ *cobra.Command, _ []string, p local.Profile) error {
 			// Wrappers recognize an existing repository by restic's words.
-			return exit.WithHint(fmt.Errorf("vault %s is already initialized: config file already exists", p.Name), exit.Failed, "holdfast vault create makes another vault")
+			return exit.WithRemedy(fmt.Errorf("vault %s is already initialized: config file already exists", p.Name), exit.Failed, remedy.Stepf("%v makes another vault", remedy.Command{"vault", "create"}))
 		}),
 		verb("cat config", "print the vault's ID if its members answer", 1, func(c *cobra.Command, args []string, _ local.Profile) error {
 			return catConfig(c, a, args[0])

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/node/identity"
 	"holdfast/node/nodehost"
 	"holdfast/offsite/friend"
@@ -17,10 +18,14 @@ import (
 	"holdfast/vault/local"
 )
 
-const (
-	hintSetup  = "nothing is set up on this machine yet; to begin: holdfast setup PATH"
-	hintKeeper = "this machine only keeps copies for friends; to see them: holdfast offsite keep; to back up its own files: holdfast setup PATH"
-)
+func hintSetup() remedy.Remedy {
+	return remedy.Stepf("nothing is set up on this machine yet; to begin: %v", remedy.Command{"setup", "PATH"})
+}
+
+func hintKeeper() remedy.Remedy {
+	return remedy.Stepf("this machine only keeps copies for friends; to see them: %v; to back up its own files: %v",
+		remedy.Command{"offsite", "keep"}, remedy.Command{"setup", "PATH"})
+}
 
 // withSetupHint makes an error on an empty machine name setup.
 func withSetupHint(err error, ran *cobra.Command) error {
@@ -29,14 +34,14 @@ func withSetupHint(err error, ran *cobra.Command) error {
 	if needsNoHint || worksWithoutSetup(ran) || !isEmptyMachine() {
 		return err
 	}
-	hint := hintSetup
+	hint := hintSetup()
 	if h, _ := cli.Home(); (friend.Home{Dir: h.Dir}).KeepsCopies() { // isEmptyMachine has found the home
-		hint = hintKeeper
+		hint = hintKeeper()
 	}
 	if errors.Is(err, local.ErrNoVault) && !errors.As(err, new(exit.Hinted)) {
-		return exit.WithHint(err, e.Exit, hint+"; for a vault that exists: holdfast recover, or holdfast vault join")
+		return exit.WithRemedy(err, e.Exit, remedy.Stepf("%v; for a vault that exists: %v, or %v", hint, remedy.Command{"recover"}, remedy.Command{"vault", "join"}))
 	}
-	return cli.MoreHint{Err: err, Text: hint}
+	return cli.MoreHint{Err: err, Step: hint}
 }
 
 // worksWithoutSetup reports whether a command line needs nothing of this machine, or is another way to begin.

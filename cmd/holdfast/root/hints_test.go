@@ -1,12 +1,15 @@
 package root
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
 	"io/fs"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,6 +21,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
+	"holdfast/internal/system/shell"
 )
 
 // TestHintsNameRealCommands reads every text of the program but its help. A command that one names must
@@ -29,7 +35,7 @@ func TestHintsNameRealCommands(t *testing.T) {
 			return err
 		}
 		for at, text := range textsOf(t, path) {
-			for _, c := range cli.CommandsIn(root, text) {
+			for _, c := range commandsIn(root, text) {
 				named++
 				if err := whyNotRunnable(c); err != nil {
 					t.Errorf("%s: %q: %v", at, text[c.Start:c.End]+" "+c.Next, err)
@@ -60,7 +66,7 @@ func TestWrongHintsAreFound(t *testing.T) {
 		"holdfast release veto --phrase-file KIT":                 false,
 		"holdfast vault device add FILE --phrase-file KIT, again": false,
 	} {
-		if err := whyNotRunnable(cli.CommandsIn(root, text)[0]); (err == nil) != runnable {
+		if err := whyNotRunnable(commandsIn(root, text)[0]); (err == nil) != runnable {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
@@ -118,11 +124,14 @@ func typedCommand(e ast.Expr) string {
 			return "holdfast vault change --phrase-file KIT" + words(e.Args)
 		}
 		method, isMethod := e.Fun.(*ast.SelectorExpr)
-		if !isMethod || method.Sel.Name != "With" || typedCommand(method.X) == "" {
+		if !isMethod || !strings.HasPrefix(method.Sel.Name, "With") || typedCommand(method.X) == "" {
 			return ""
 		}
 		if e.Ellipsis.IsValid() {
 			return typedCommand(method.X)
+		}
+		if method.Sel.Name == "WithIf" {
+			return typedCommand(method.X) + words(e.Args[1:])
 		}
 		return typedCommand(method.X) + words(e.Args)
 	}
@@ -145,7 +154,7 @@ func joined(e ast.Expr) string {
 var proseWords = regexp.MustCompile(`^(|VALUE.*|{{.*|20[0-9-]+|--help|help|v1|and|bucket1|can|cannot|chooses|does|from|has|in|is|job|jobs|keeps|keys|manual|off-site|on|or|process|recovery|request|share|tags|that|to|uses|which|vault (can|for)|vote|` +
 	`1\.[0-9]+|of|access|bench|command|derived|encrypts|first|gateway's|invitation|library|mail|maintainers|relay|runs|server|signature|speaks|storage)$`)
 
-func whyNotRunnable(c cli.NamedCommand) error {
+func whyNotRunnable(c namedCommand) error {
 	switch {
 	case slices.Contains(c.Args, "--help"):
 		return nil
@@ -207,32 +216,35 @@ func whyRefused(c *cobra.Command, args []string) error {
 
 func TestHintsGetTheFlagsOfTheirRun(t *testing.T) {
 	shop := cli.VaultReach{Name: "shop", ID: "bafy1"}
+	visitor := cli.VaultReach{Name: "bafy1", ID: "bafy1", Bootstrap: "ADDR", Visitor: true}
 	for _, c := range []struct {
 		typed      string
 		reach      cli.VaultReach
-		hint, want string
+		line, want string
 	}{
-		{"backup", cli.VaultReach{}, "next: holdfast status", "next: holdfast status"},
-		{"backup", shop, "holdfast status shows it; then holdfast check --read-data.", "holdfast status --vault shop shows it; then holdfast check --read-data --vault shop."},
-		{"backup", shop, "holdfast tag --vault archive 1a2b --add TAG", "holdfast tag --vault archive 1a2b --add TAG"},
-		{"backup", shop, "holdfast vault create NAME --bootstrap ADDR", "holdfast vault create NAME --bootstrap ADDR"},
-		{"backup", shop, "holdfast offsite keep --new-line", "holdfast offsite keep --new-line"},
-		{"backup", shop, "holdfast guardian veto 1a2b --key FILE", "holdfast guardian veto 1a2b --key FILE --vault bafy1"},
-		{"backup", shop, "another holdfast process reads /srv/holdfast status", "another holdfast process reads /srv/holdfast status"},
-		{"status", cli.VaultReach{Phrase: "KIT"}, "holdfast release show 1a2b, holdfast release veto 1a2b", "holdfast release show 1a2b, holdfast release veto 1a2b --phrase-file KIT"},
-		{"release list", cli.VaultReach{Phrase: "my kit", Deviceless: true}, "holdfast release show REQUEST", "holdfast release show REQUEST --phrase-file 'my kit'"},
-		{"node status --dir /srv/n", cli.VaultReach{}, "run holdfast node doctor, or holdfast operator certify --key FILE --dir DIR; done", "run holdfast node doctor --dir /srv/n, or holdfast operator certify --key FILE --dir /srv/n; done"},
-		{"node status", cli.VaultReach{}, "holdfast node doctor --dir DIR, or holdfast operator certify --key FILE --dir DIR", "holdfast node doctor, or holdfast operator certify --key FILE"},
-		{"node request --dir /srv/n", cli.VaultReach{}, "holdfast operator certify n.req --key FILE --out n.cert", "holdfast operator certify n.req --key FILE --out n.cert"},
-		{"doctor", cli.VaultReach{Unguarded: true}, "holdfast forget SNAP --apply removes it", "holdfast forget SNAP --apply --phrase-file KIT removes it"},
-		{"doctor", cli.VaultReach{}, "holdfast forget SNAP --apply", "holdfast forget SNAP --apply"},
-		{
-			"guardian requests", cli.VaultReach{Name: "bafy1", ID: "bafy1", Bootstrap: "ADDR", Visitor: true},
-			"holdfast guardian confirm; tell the owner to run holdfast vault move, or holdfast status",
-			"holdfast guardian confirm --vault bafy1 --bootstrap ADDR; tell the owner to run holdfast vault move, or holdfast status",
-		},
-		{"testnet status --dir net", cli.VaultReach{}, "holdfast node doctor", "holdfast node doctor"},
-		{"run --config j.toml", shop, "then: holdfast run nightly", "then: holdfast run --config j.toml nightly"},
+		{"backup", cli.VaultReach{}, "status", "status"},
+		{"backup", shop, "check --read-data", "check --read-data --vault shop"},
+		{"backup", shop, "tag --vault archive 1a2b --add TAG", "tag --vault archive 1a2b --add TAG"},
+		{"backup", shop, "vault create NAME --bootstrap ADDR", "vault create NAME --bootstrap ADDR"},
+		{"backup", shop, "offsite keep --new-line", "offsite keep --new-line"},
+		{"backup", shop, "guardian veto 1a2b --key FILE", "guardian veto 1a2b --key FILE --vault bafy1"},
+		{"backup", shop, "backup -- -a", "backup --vault shop -- -a"},
+		{"backup", shop, "find NAME --min-size", "find NAME --min-size"},
+		{"backup", shop, "forget --help", "forget --help"},
+		{"status", cli.VaultReach{Phrase: "KIT"}, "release show 1a2b", "release show 1a2b"},
+		{"status", cli.VaultReach{Phrase: "KIT"}, "release veto 1a2b", "release veto 1a2b --phrase-file KIT"},
+		{"release list", cli.VaultReach{Phrase: "my kit", Deviceless: true}, "release show REQUEST", "release show REQUEST --phrase-file " + shell.Quote("my kit")},
+		{"node status --dir /srv/n", cli.VaultReach{}, "node doctor", "node doctor --dir /srv/n"},
+		{"node status --dir /srv/n", cli.VaultReach{}, "node request --out n.req", "node request --dir /srv/n --out n.req"},
+		{"node status --dir /srv/n", cli.VaultReach{}, "operator certify --key FILE --dir DIR", "operator certify --key FILE --dir /srv/n"},
+		{"node status", cli.VaultReach{}, "operator certify --key FILE --dir DIR", "operator certify --key FILE"},
+		{"node request --dir /srv/n", cli.VaultReach{}, "operator certify n.req --key FILE --out n.cert", "operator certify n.req --key FILE --out n.cert"},
+		{"doctor", cli.VaultReach{Unguarded: true}, "forget SNAP --apply", "forget SNAP --apply --phrase-file KIT"},
+		{"doctor", cli.VaultReach{}, "forget SNAP --apply", "forget SNAP --apply"},
+		{"guardian requests", visitor, "guardian confirm", "guardian confirm --vault bafy1 --bootstrap ADDR"},
+		{"guardian requests", visitor, "vault move", "vault move"},
+		{"testnet status --dir net", cli.VaultReach{}, "node doctor", "node doctor"},
+		{"run --config j.toml", shop, "run nightly", "run nightly --config j.toml"},
 	} {
 		running, flags, err := newRoot(&cli.App{}).Find(strings.Fields(c.typed))
 		if err == nil {
@@ -241,8 +253,84 @@ func TestHintsGetTheFlagsOfTheirRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := (&cli.HintFlags{Running: running, Reach: c.reach}).Complete(c.hint); got != c.want {
+		hints := &cli.HintFlags{Running: running, Reach: c.reach}
+		if got := hints.Complete(strings.Fields(c.line)).String(); got != "holdfast "+c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.typed, got, c.want)
 		}
+	}
+}
+
+func TestUsersTextIsNeverRewritten(t *testing.T) {
+	var said bytes.Buffer
+	a := &cli.App{Out: &said, Err: &said}
+	a.Hints = &cli.HintFlags{Running: newRoot(a), Reach: cli.VaultReach{Name: "shop"}}
+	for _, name := range []string{"old holdfast status reports", "holdfast snapshots", "holdfast release undo 1", "{command}", "100%v"} {
+		step := remedy.Stepf("look into %s with %v", name, remedy.Command{"ls", "latest"})
+		said.Reset()
+		a.Warn("cannot read %s; %v", name, step)
+		a.Say("%s; %v", name, step)
+		a.Printf("%s; %v\n", name, step)
+		a.Fail(exit.WithRemedy(errors.New(name), exit.Failed, step))
+		want := "look into " + name + " with holdfast ls latest --vault shop\n"
+		if strings.Count(said.String(), name) != 8 || strings.Count(said.String(), want) != 4 {
+			t.Errorf("%s became:\n%s", name, &said)
+		}
+	}
+}
+
+// A command inside of a string gains no flag and no quoting, and cannot become a button.
+func TestStepsNameTheirCommandsAsValues(t *testing.T) {
+	root := newRoot(&cli.App{})
+	printers := []string{"Say", "Warn", "WarnAs", "Printf", "Stepf", "Planf", "WithHint", "words", "Then"}
+	inspectProgram(t, func(at string, n ast.Node) {
+		call, isCall := n.(*ast.CallExpr)
+		if !isCall || !slices.Contains(printers, strings.TrimPrefix(path.Ext("."+types.ExprString(call.Fun)), ".")) {
+			return
+		}
+		for _, arg := range call.Args {
+			for _, c := range commandsIn(root, joined(arg)) {
+				if c.Cmd.HasParent() {
+					t.Errorf("%s: give holdfast %s as a remedy.Command", at, cli.VerbPath(c.Cmd))
+				}
+			}
+		}
+	})
+}
+
+func TestEachArgumentOfACommandIsOneWord(t *testing.T) {
+	inspectProgram(t, func(at string, n ast.Node) {
+		line, isLiteral := n.(*ast.CompositeLit)
+		if !isLiteral || typedCommand(line) == "" {
+			return
+		}
+		for _, word := range line.Elts {
+			if strings.Contains(joined(word), " ") {
+				t.Errorf("%s: %q would be quoted as one argument", at, joined(word))
+			}
+		}
+	})
+}
+
+// inspectProgram visits the syntax of all files but tests.
+func inspectProgram(t *testing.T, visit func(at string, n ast.Node)) {
+	files := token.NewFileSet()
+	err := filepath.WalkDir("../../..", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		file, err := parser.ParseFile(files, name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		for n := range ast.Preorder(file) {
+			switch n.(type) {
+			case *ast.CallExpr, *ast.CompositeLit:
+				visit(files.Position(n.Pos()).String(), n)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -127,7 +127,7 @@ func TestNoEffectRulesNameRealFlags(t *testing.T) {
 func TestShownCommandsHaveNoIdleFlag(t *testing.T) {
 	root, rules, seen := newRoot(&cli.App{}), noEffectRules(), 0
 	check := func(at, text string) {
-		for _, c := range cli.CommandsIn(root, strings.ReplaceAll(text, "\\\n", " ")) {
+		for _, c := range commandsIn(root, strings.ReplaceAll(text, "\\\n", " ")) {
 			for _, r := range rules[cli.VerbPath(c.Cmd)] {
 				seen++
 				if idle := r.Among(parsedAsText(c)); len(idle) > 0 {
@@ -157,7 +157,7 @@ func TestShownCommandsHaveNoIdleFlag(t *testing.T) {
 }
 
 // parsedAsText reads the flags of a named command, as far as it can. Their values may be placeholders.
-func parsedAsText(c cli.NamedCommand) *pflag.FlagSet {
+func parsedAsText(c namedCommand) *pflag.FlagSet {
 	line := pflag.NewFlagSet("", pflag.ContinueOnError)
 	line.SetOutput(io.Discard)
 	declare := func(f *pflag.Flag) {

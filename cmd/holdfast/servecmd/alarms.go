@@ -9,6 +9,7 @@ import (
 	"holdfast/gateway"
 	"holdfast/internal/concern"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 )
 
 // alarmMessage is sent on a route by serve, for a gateway's alarm and for its end.
@@ -57,6 +58,6 @@ func (p *process) routes(a *cli.App, c gateway.Config) func() []concern.Route {
 // adviseRoute tells the person who starts a gateway if its alarms would reach no one.
 func (p *process) adviseRoute(a *cli.App) {
 	if s, _ := unattended.Shared(p.notifyFile); !s.Notify.Config().HasRoute() && !p.disposable { // routes warns of a broken file
-		a.Say("alarms go only to this log; to get them by mail or chat, add [notify] to holdfast.toml, and run holdfast watch test")
+		a.Say("alarms go only to this log; to get them by mail or chat, add [notify] to holdfast.toml, and run %v", remedy.Command{"watch", "test"})
 	}
 }

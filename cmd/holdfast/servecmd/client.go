@@ -6,6 +6,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/bucket/accesskeys"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 )
 
@@ -25,7 +26,7 @@ func printKey(a *cli.App, k accesskeys.Key, endpoint string) error {
 		printVariables(a, k.ID, k.Secret, endpoint)
 		a.Printf("# then try: aws --endpoint-url %s s3 %s\n", shell.Quote(endpoint), firstCommand(k))
 	}
-	return a.Written(nil, "make room, remove the key and add it again: holdfast s3 key remove "+k.Name)
+	return a.Written(nil, remedy.Stepf("make room, remove the key and add it again: %v", remedy.Command{"s3", "key", "remove", k.Name}))
 }
 
 // printVariables prints lines for a shell. It leaves out an empty endpoint.

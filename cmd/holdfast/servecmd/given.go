@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
 )
@@ -119,7 +120,8 @@ func warnOfKeptKey(a *cli.App, file string, given accesskeys.Key) {
 		return
 	}
 	if first, found := set.ByName(given.Name); found && first.ID != given.ID {
-		a.Warn("the given access key exists under another name, so the key %s still works; to end that: holdfast s3 key remove %s", first.Name, first.Name)
+		a.Warn("the given access key exists under another name, so the key %s still works; to end that: %v",
+			first.Name, remedy.Command{"s3", "key", "remove", first.Name})
 	}
 }
 

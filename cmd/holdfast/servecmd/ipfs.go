@@ -15,6 +15,7 @@ import (
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/gateway/ipfs/trustless"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 )
 
 // ipfsListen is where the IPFS door listens by default.
@@ -150,7 +151,7 @@ func (d *ipfsDoor) introduce(ctx context.Context, a *cli.App, opened gateway.Doo
 		}
 	}
 	if set, err := accesskeys.Load(c.TokenFile()); err == nil && len(set.All()) == 0 {
-		a.Warn("no token exists, so pin requests are refused; make one: holdfast ipfs token add NAME")
+		a.Warn("no token exists, so pin requests are refused; make one: %v", remedy.Command{"ipfs", "token", "add", "NAME"})
 	}
 	return nil
 }

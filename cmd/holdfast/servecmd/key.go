@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/s3key"
 )
@@ -227,14 +228,15 @@ func addKey(ctx context.Context, c gateway.Config, k accesskeys.Key) error {
 func explainKeys(err error) error {
 	switch {
 	case errors.Is(err, accesskeys.ErrNotFound):
-		return exit.WithHint(err, exit.Usage, "holdfast s3 key list shows the keys")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("%v shows the keys", remedy.Command{"s3", "key", "list"}))
 	case errors.Is(err, accesskeys.ErrFile):
-		return exit.WithHint(err, exit.Config, "correct that file, or remove it and make new keys: holdfast s3 key add NAME")
+		return exit.WithRemedy(err, exit.Config, remedy.Stepf("correct that file, or remove it and make new keys: %v", remedy.Command{"s3", "key", "add", "NAME"}))
 	case errors.Is(err, accesskeys.ErrExists):
-		return exit.WithHint(err, exit.Usage, "choose another one, or change that key's rights: holdfast s3 key change NAME --allow RIGHT")
+		return exit.WithRemedy(err, exit.Usage,
+			remedy.Stepf("choose another one, or change that key's rights: %v", remedy.Command{"s3", "key", "change", "NAME", "--allow", "RIGHT"}))
 	case errors.Is(err, accesskeys.ErrFull):
-		return exit.WithHint(err, exit.Config, "remove a key, which also ends its derived keys and frees the room of their revocations: "+
-			"holdfast s3 key remove NAME")
+		return exit.WithRemedy(err, exit.Config,
+			remedy.Stepf("remove a key, which also ends its derived keys and frees the room of their revocations: %v", remedy.Command{"s3", "key", "remove", "NAME"}))
 	case errors.Is(err, accesskeys.ErrBook):
 		return exit.WithHint(err, exit.Config, gateways.HintBook)
 	case errors.Is(err, accesskeys.ErrDangling):
@@ -276,7 +278,7 @@ func printKeys(a *cli.App, all []accesskeys.Key) {
 		return
 	case len(all) == 0:
 		a.Printf("no access key exists\n")
-		a.Say("next: holdfast s3 key add NAME")
+		a.Say("next: %v", remedy.Command{"s3", "key", "add", "NAME"})
 		return
 	}
 	a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  RIGHTS", name, "NAME", id, "ACCESS KEY ID"))
@@ -307,7 +309,7 @@ func keyRemove(a *cli.App) *cobra.Command {
 			defer cancel()
 			k, err := accesskeys.Remove(ctx, config.Home.AccessKeyFile(config.Name), args[0])
 			if parent, _, notDerived := s3key.Parse(args[0]); errors.Is(err, accesskeys.ErrNotFound) && notDerived == nil {
-				return exit.WithHint(err, exit.Usage, "revoke this derived key instead: holdfast s3 key revoke "+parent+" "+args[0])
+				return exit.WithRemedy(err, exit.Usage, remedy.Stepf("revoke this derived key instead: %v", remedy.Command{"s3", "key", "revoke", parent, args[0]}))
 			}
 			if err != nil {
 				return explainKeys(err)

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/s3key"
 )
@@ -36,7 +37,7 @@ func warnUnmatched(ctx context.Context, a *cli.App, parent string, targets []str
 		case notID == nil && !a.Clock().Before(l.End):
 			a.Warn("this matches no working key: %s ended at %s", target, typed.FormatTime(l.End))
 		case !k.Reaches(l.Bucket, l.Prefix):
-			a.Warn("this matches no working key: %s has no rights in %q; see holdfast s3 key list", k.Name, l.Bucket+"/"+l.Prefix)
+			a.Warn("this matches no working key: %s has no rights in %q; see %v", k.Name, l.Bucket+"/"+l.Prefix, remedy.Command{"s3", "key", "list"})
 		default:
 			places = append(places, gateway.Measuring{Bucket: l.Bucket, Prefix: l.Prefix})
 		}
@@ -53,11 +54,11 @@ func warnOfEmpty(ctx context.Context, a *cli.App, places []gateway.Measuring) {
 		for _, p := range places {
 			switch has, err := gateway.HasObjects().Do(ctx, c, p, gateway.Streams{}); {
 			case errors.Is(err, bucket.ErrNoBucket):
-				a.Warn("this matches no working key: there is no bucket %s; see holdfast bucket list", p.Bucket)
+				a.Warn("this matches no working key: there is no bucket %s; see %v", p.Bucket, remedy.Command{"bucket", "list"})
 			case err != nil:
 				return err
 			case !has:
-				a.Warn("%q has no objects, so check its spelling; see holdfast bucket du %s", p.Bucket+"/"+p.Prefix, p.Bucket)
+				a.Warn("%q has no objects, so check its spelling; see %v", p.Bucket+"/"+p.Prefix, remedy.Command{"bucket", "du", p.Bucket})
 			}
 		}
 		return nil

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 )
 
 // S3Listen is where the S3 door listens by default.
@@ -156,7 +157,7 @@ func (d *s3Door) introduce(ctx context.Context, a *cli.App, opened gateway.Door,
 		}
 	}
 	if set, err := accesskeys.Load(c.Home.AccessKeyFile(c.Name)); err == nil && len(set.All()) == 0 {
-		a.Warn("no access key exists, so clients are refused; make one: holdfast s3 key add NAME")
+		a.Warn("no access key exists, so clients are refused; make one: %v", remedy.Command{"s3", "key", "add", "NAME"})
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/timer"
 )
@@ -161,8 +162,8 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 			return err
 		},
 		Refused: func(err error) error {
-			return exit.WithHint(fmt.Errorf("the gateway's service is not installed: %w", err), exit.Failed,
-				"fix the cause and run the same command again; or start the gateway yourself with holdfast serve "+in.protocol.name)
+			return exit.WithRemedy(fmt.Errorf("the gateway's service is not installed: %w", err), exit.Failed,
+				remedy.Stepf("fix the cause and run the same command again; or start the gateway yourself with %v", remedy.Command{"serve", in.protocol.name}))
 		},
 		Ready: func(ctx context.Context) (why error) {
 			if unattended.AwaitService(ctx, func() bool { urls, why = probe(ctx, c, doors, readOnly); return why == nil }) {

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 )
 
 // This file holds how the commands for keys and tokens reach the vault. Their change is in force on this machine before that.
@@ -38,8 +39,8 @@ func share(ctx context.Context, a *cli.App, c gateway.Config, file string) error
 		}
 		a.Warn("the gateway that writes follows the same file, but the vault may lack this change until this machine's gateway writes")
 	default:
-		a.Warn(notYet + ", so other gateways and copies lack it; this machine's gateway stores it there as soon as it can write; " +
-			"holdfast status says why it cannot")
+		a.Warn("%s, so other gateways and copies lack it; this machine's gateway stores it there as soon as it can write; %v says why it cannot",
+			notYet, remedy.Command{"status"})
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package servecmd
 
 import (
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
@@ -118,7 +120,7 @@ func (t *teller) state(s gateway.Status) {
 		t.a.Warn("this gateway has been replaced, and only reads from now on: %s", s.Why)
 	case errors.As(s.Trouble, new(*tablestore.UnheardError)):
 		t.a.Warn("writes are refused for now: %s", s.Why)
-		t.a.Say("next: %s", gateways.HintWithout)
+		t.a.Say("next: %v", gateways.HintWithout())
 	default:
 		t.a.Warn("writes are refused for now: %s", s.Why)
 	}
@@ -129,8 +131,10 @@ func (t *teller) afterTakeover() {
 		return
 	}
 	t.takesOver = false
-	t.a.Say("later starts need no --take-over; if the old gateway's machine is lost, revoke its device: holdfast vault device revoke DEVICE --phrase-file KIT")
-	t.a.Say("a replaced gateway's last commits never expire; to free their space after the retention: holdfast bucket forget --older-than %dd", (t.retention+day-1)/day)
+	t.a.Say("later starts need no --take-over; if the old gateway's machine is lost, revoke its device: %v",
+		remedy.Command{"vault", "device", "revoke", "DEVICE", "--phrase-file", "KIT"})
+	t.a.Say("a replaced gateway's last commits never expire; to free their space after the retention: %v",
+		remedy.Command{"bucket", "forget", "--older-than", fmt.Sprintf("%dd", (t.retention+day-1)/day)})
 }
 
 func (t *teller) opened(f gateway.Facts) {
@@ -145,10 +149,11 @@ func (t *teller) opened(f gateway.Facts) {
 			t.a.Warn("%s", f.Warning)
 		}
 		if f.Charter.Expiry == (ledger.Expiry{}) {
-			t.a.Warn("routine expiry is off, so deleted and overwritten data takes space until its deletion is approved; %s", charters.TurnOnExpiry(f.Charter))
+			t.a.Warn("routine expiry is off, so deleted and overwritten data takes space until its deletion is approved; %v", charters.TurnOnExpiry(f.Charter))
 		}
 		if f.BacksUp {
-			t.a.Warn("this device also makes backups, and a restart of the gateway has to wait for one that runs; give the gateway a device of its own, in another %s: holdfast vault join --rights gateway --phrase-file KIT", cli.EnvHome)
+			t.a.Warn("this device also makes backups, and a restart of the gateway has to wait for one that runs; give the gateway a device of its own, in another %s: %v",
+				cli.EnvHome, remedy.Command{"vault", "join", "--rights", "gateway", "--phrase-file", "KIT"})
 		}
 	})
 }

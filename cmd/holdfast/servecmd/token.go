@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
 	"holdfast/gateway/ipfs/pinning"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 )
 
@@ -105,7 +106,7 @@ func printToken(a *cli.App, c gateway.Config, k accesskeys.Key, endpoint string)
 		a.Printf("# token %s is the last word of this command, and is shown only this once\n", k.Name)
 		a.Printf("ipfs pin remote service add %s %s %s\n", shell.Quote(c.Name), shell.Quote(endpoint), pinning.Token(k))
 	}
-	return a.Written(nil, "make room, remove the token and add it again: holdfast ipfs token remove "+k.Name)
+	return a.Written(nil, remedy.Stepf("make room, remove the token and add it again: %v", remedy.Command{"ipfs", "token", "remove", k.Name}))
 }
 
 func listTokens(_ context.Context, a *cli.App, c gateway.Config, _ []string) error {
@@ -122,7 +123,7 @@ func listTokens(_ context.Context, a *cli.App, c gateway.Config, _ []string) err
 	}
 	if len(all) == 0 && !a.JSON {
 		a.Printf("no token exists\n")
-		a.Say("next: holdfast ipfs token add NAME")
+		a.Say("next: %v", remedy.Command{"ipfs", "token", "add", "NAME"})
 	}
 	return nil
 }
@@ -131,7 +132,7 @@ func removeToken(ctx context.Context, a *cli.App, c gateway.Config, args []strin
 	k, err := accesskeys.Remove(ctx, c.TokenFile(), args[0])
 	switch {
 	case errors.Is(err, accesskeys.ErrNotFound):
-		return exit.WithHint(fmt.Errorf("no token has the name or ID %.20q", args[0]), exit.Usage, "holdfast ipfs token list shows the tokens")
+		return exit.WithRemedy(fmt.Errorf("no token has the name or ID %.20q", args[0]), exit.Usage, remedy.Stepf("%v shows the tokens", remedy.Command{"ipfs", "token", "list"}))
 	case err != nil:
 		return err
 	case a.JSON:
@@ -145,11 +146,11 @@ func removeToken(ctx context.Context, a *cli.App, c gateway.Config, args []strin
 func explainTokens(err error) error {
 	switch {
 	case errors.Is(err, accesskeys.ErrFile):
-		return exit.WithHint(err, exit.Config, "correct that file, or remove it and make new tokens: holdfast ipfs token add NAME")
+		return exit.WithRemedy(err, exit.Config, remedy.Stepf("correct that file, or remove it and make new tokens: %v", remedy.Command{"ipfs", "token", "add", "NAME"}))
 	case errors.Is(err, accesskeys.ErrBook):
 		return exit.WithHint(err, exit.Config, gateways.HintBook)
 	case errors.Is(err, accesskeys.ErrExists):
-		return exit.WithHint(err, exit.Usage, "choose another one, or first remove the token: holdfast ipfs token remove NAME")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("choose another one, or first remove the token: %v", remedy.Command{"ipfs", "token", "remove", "NAME"}))
 	case errors.Is(err, accesskeys.ErrInvalid):
 		return exit.UsageError(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/longpast"
@@ -43,8 +44,9 @@ func (s commands) Enrol(ctx context.Context) error {
 		vaultcmd.NoteKit(ctx, s.session.App, s.plan.Home, *s.plan.Words, got.Charter)
 	}
 	if errors.Is(err, poll.ErrNoQuorum) && s.plan.Start == setup.StartKit && !s.plan.WasReader && len(s.plan.Store) == 0 {
-		return exit.WithHint(err, exit.Explain(err).Exit, "run the same command again when more nodes answer; "+
-			"if they are gone for good, first run holdfast recover --phrase-file KIT, and setup then offers a new vault")
+		return exit.WithRemedy(err, exit.Explain(err).Exit,
+			remedy.Stepf("run the same command again when more nodes answer"),
+			remedy.Stepf("first run %v, and setup then offers a new vault", remedy.Command{"recover", "--phrase-file", "KIT"}).When("if they are gone for good"))
 	}
 	return access.WithBootstrapHint(err)
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
+	"holdfast/internal/remedy"
 	"holdfast/vault/guardian"
 )
 
@@ -87,7 +88,7 @@ func (s *session) askAboutEach(ctx context.Context, earlier []string) (names []s
 func (s *session) inviteOne(ctx context.Context, name string) (string, error) {
 	i, err := guarding.Invite(ctx, s.App, s.machine(), invite.Terms{Name: name, Vault: s.plan.Name, Bootstrap: s.plan.Offer.Bootstrap})
 	if err == nil && i.State == invite.Waiting {
-		s.say("Send this line to %s, who gives it to holdfast guardian accept CODE:", i.Name)
+		s.say("Send this line to %s, who gives it to %v:", i.Name, remedy.Command{"guardian", "accept", "CODE"})
 		s.line("\n%s\n", i.Line)
 	}
 	return i.Name, err
@@ -140,7 +141,7 @@ func (s *session) verifyInvited(ctx context.Context, names []string) (verified, 
 				return nil, nil, err
 			}
 		}
-		s.say("%s", guarding.Standing(i))
+		s.say("%v", guarding.Standing(i))
 		if i.State == invite.Verified {
 			verified = append(verified, i.Name)
 		} else {
@@ -166,6 +167,7 @@ func (s *installer) tellGuardians(ctx context.Context) {
 		people = guarding.Serving(first)
 	}
 	if untold := guarding.Appointed(ctx, s.session.App, s.plan.Name, people); len(untold) < len(people) && s.plan.Start != setup.StartExisting {
-		s.session.todo("tell_guardians", "Ask each invited guardian to run holdfast guardian requests once. It finds the vault; their cards are only a fallback.")
+		s.session.todo("tell_guardians", s.session.Sprintf("Ask each invited guardian to run %v once. It finds the vault; their cards are only a fallback.",
+			remedy.Command{"guardian", "requests"}))
 	}
 }

@@ -2,10 +2,10 @@ package setupcmd
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"holdfast/app/setup"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/visible"
 )
@@ -46,9 +46,9 @@ func (s *installer) nameLinks() {
 	for _, link := range all[:min(len(all), mostLinks)] {
 		commands = append(commands, s.session.command("setup", shell.Quote(link.Path)))
 	}
-	text := "These links lead to folders outside your paths, whose content is NOT backed up."
+	text := remedy.Stepf("These links lead to folders outside your paths, whose content is NOT backed up.")
 	if more := len(all) - len(commands); more > 0 {
-		text += fmt.Sprintf(" So do %d more, which holdfast doctor lists.", more)
+		text = remedy.Stepf("%v So do %d more, which %v lists.", text, more, remedy.Command{"doctor"})
 	}
-	s.session.todo("links", text+" To add one, run:", commands...)
+	s.session.todo("links", s.session.Sprintf("%v To add one, run:", text), commands...)
 }

@@ -281,8 +281,9 @@ func (m *mover) explain(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return exit.InterruptedError{Err: exit.WithHint(ctx.Err(), exit.Interrupted, "run the same command again; it sends only what is missing")}
 	case errors.Is(err, move.ErrMayNotRead):
-		return exit.WithHint(err, exit.NoRight, fmt.Sprintf("run the command on a machine with full rights; "+
-			"or first, with the kit or with guardians' shares: holdfast recover --name %.54s-read --phrase-file KIT", m.plan.Name))
+		return exit.WithRemedy(err, exit.NoRight,
+			remedy.Stepf("run the command on a machine with full rights; or first, with the kit or with guardians' shares: %v",
+				remedy.Command{"recover", "--name", fmt.Sprintf("%.54s-read", m.plan.Name), "--phrase-file", "KIT"}))
 	case errors.Is(err, move.ErrNoSuchItem):
 		return exit.WithHint(err, exit.Usage,
 			"--leave takes what the same command lists with --dry-run; --skip takes a bucket, or 8 digits of a snapshot's ID")
@@ -290,7 +291,7 @@ func (m *mover) explain(ctx context.Context, err error) error {
 		return exit.WithHint(fmt.Errorf("all data so far is carried, but %w", err), exit.Busy,
 			"stop the gateway, and run the same command again: it sends only the last differences")
 	case errors.Is(err, vault.ErrDeclined):
-		return exit.WithHint(err, exit.Failed, "this machine still uses the old vault; see the flags with holdfast vault move --help")
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("this machine still uses the old vault; see the flags with %v", remedy.Command{"vault", "move", "--help"}))
 	}
 	return gateways.ExplainTask(err)
 }

@@ -54,8 +54,8 @@ func (m *mover) accept(ctx context.Context, r move.Result) error {
 	if m.copy != nil {
 		return exit.WithRemedy(m.unproven(r), exit.Explain(m.unproven(r)).Exit,
 			remedy.Remedy{Text: "run the same command with another copy, which adds what this one lacks"},
-			situation.GivingUp("to go on without that: {command} with the same --from-offsite and kit, and then holdfast setup PATH",
-				remedy.Command{"vault", "move", "--switch-anyway"}))
+			situation.GivingUp("to go on without that: "+remedy.Here+" with the same --from-offsite and kit", remedy.Command{"vault", "move", "--switch-anyway"}).
+				Then(", and then %v", remedy.Command{"setup", "PATH"}))
 	}
 	return m.unproven(r)
 }
@@ -152,8 +152,8 @@ func (m *mover) warnOfOldLocks() {
 	records, _ := destination.Open(m.plan.Home, p).List() // status reports one that cannot be read
 	for _, r := range records {
 		if old, now := r.Former, m.session.Clock(); old.Vault == m.move.Old && old.LockedUntil.After(now) {
-			m.session.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: holdfast offsite run",
-				r.Place(), health.Date(old.LockedUntil, now))
+			m.session.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: %v",
+				r.Place(), health.Date(old.LockedUntil, now), remedy.Command{"offsite", "run"})
 		}
 	}
 }
@@ -161,8 +161,8 @@ func (m *mover) warnOfOldLocks() {
 // carryLate lists strict holds as the move did, which a plain copy would not.
 func (m *mover) carryLate(ctx context.Context) (err error) {
 	if m.move.Stage != move.Moved && oldvault.Is(m.plan.Home, m.move.Name) {
-		return exit.WithHint(fmt.Errorf("--late continues only the last move, and that was not out of %s", m.move.Name), exit.Usage,
-			"to copy its snapshots instead: holdfast copy --vault "+m.move.Name+" --to NEW")
+		return exit.WithRemedy(fmt.Errorf("--late continues only the last move, and that was not out of %s", m.move.Name), exit.Usage,
+			remedy.Stepf("to copy its snapshots instead: %v", remedy.Command{"copy", "--vault", m.move.Name, "--to", "NEW"}))
 	}
 	if m.move.Stage != move.Moved {
 		return exit.Usagef("--late is for a vault that has been moved; run the command without it")
@@ -223,27 +223,27 @@ func (m *mover) todoAfter(r move.Result, undone []string) (all []messages.Todo) 
 	}
 	if people := guarding.Serving(m.plan.Charter); len(people) > 0 {
 		add("tell_guardians", "Ask each guardian to confirm their share of the new vault. An invited one needs no flags:",
-			"holdfast guardian confirm --key FILE --vault "+m.move.New.String()+" --bootstrap ADDR")
+			remedy.Command{"guardian", "confirm", "--key", "FILE", "--vault", m.move.New.String(), "--bootstrap", "ADDR"}.String())
 	}
-	late := "holdfast vault move --late --vault " + m.plan.Name
+	late := remedy.Command{"vault", "move", "--late", "--vault", m.plan.Name}.Step()
 	devices := slices.DeleteFunc(slices.Clone(r.Behind.Devices), m.isReplaced)
 	for _, d := range devices {
-		commands := []string{fmt.Sprintf("holdfast vault join --name NAME --rights %s --phrase-file NEW-KIT", d.Rights)}
+		commands := []string{remedy.Command{"vault", "join", "--name", "NAME", "--rights", string(d.Rights), "--phrase-file", "NEW-KIT"}.String()}
 		if d.Gateway {
-			add("copy_late", "If a gateway still runs on device "+d.Name+", stop it. Then carry its last writes, on this machine:", late)
-			commands = append(commands, "holdfast serve s3 --vault NAME --take-over --phrase-file NEW-KIT")
+			add("copy_late", "If a gateway still runs on device "+d.Name+", stop it. Then carry its last writes, on this machine:", late.String())
+			commands = append(commands, remedy.Command{"serve", "s3", "--vault", "NAME", "--take-over", "--phrase-file", "NEW-KIT"}.String())
 		}
 		add("join_device", "Device "+d.Name+" still uses the old vault. If it is yours, it must join the new one, and name that in its jobs"+
 			prose.Mark(d.Gateway, ". Copy its s3-keys.toml and ipfs-tokens.toml into the new vault's folder")+":", commands...)
 	}
 	if len(devices) > 0 {
-		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:", late)
+		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:", late.String())
 	}
 	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new kit is off this machine and the new vault passes this check"+prose.Mark(r.Thin, ", which it does not yet")+":",
-		"holdfast status --exit-code --vault "+m.plan.Name)
+		remedy.Command{"status", "--exit-code", "--vault", m.plan.Name}.String())
 	if move.SourceOf(m.plan.Home, m.move.New).Whole && destination.Any(m.plan.Home, m.plan.Name) {
-		add("keep_old_kit", "Keep the old kit as long as the old vault has off-site copies. Check that each copy of the new vault becomes complete:", "holdfast offsite list --vault "+m.plan.Name)
+		add("keep_old_kit", "Keep the old kit as long as the old vault has off-site copies. Check that each copy of the new vault becomes complete:", remedy.Command{"offsite", "list", "--vault", m.plan.Name}.String())
 	}
 	return append(all, m.endOfOld(r)...)
 }

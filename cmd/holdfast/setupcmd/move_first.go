@@ -34,7 +34,7 @@ func (m *mover) backUpFirst(ctx context.Context) (saved bool) {
 	}
 	if len(all) == 0 {
 		m.session.say("The old vault takes no backups, and this machine has no job. To save files while the history is carried, run this beside the move:")
-		m.session.line("  holdfast backup PATH --vault %s", m.move.NewName)
+		m.session.line("  %v", remedy.Command{"backup", "PATH", "--vault", m.move.NewName})
 		return true
 	}
 	m.session.say("The old vault takes no backups, so today's files go before the history.")
@@ -84,7 +84,8 @@ func (s *installer) startMove(ctx context.Context, paths []string) (done bool, _
 	}
 	found, err := move.Find(move.Config{Home: h}, cmp.Or(s.session.Vault, s.plan.Name, s.session.VaultRef()), true)
 	if err != nil && s.session.mayMove {
-		return false, exit.WithHint(err, exit.Explain(err).Exit, "--move needs a vault that this machine may read; first run holdfast recover --phrase-file KIT")
+		return false, exit.WithRemedy(err, exit.Explain(err).Exit, remedy.Stepf("--move needs a vault that this machine may read; first run %v",
+			remedy.Command{"recover", "--phrase-file", "KIT"}))
 	}
 	if err != nil {
 		return false, nil //nolint:nilerr // setup makes a vault, or reports the same error

@@ -18,7 +18,6 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/shell"
 	"holdfast/offsite/destination"
 	"holdfast/recovery/download"
 	"holdfast/recovery/offline"
@@ -110,8 +109,9 @@ func (m *mover) errUnfinished() error {
 	if err := m.copy.Unfinished.Err(done); err != nil || len(m.copy.Unarrived) == 0 {
 		return err
 	}
-	return exit.WithHint(fmt.Errorf("%s: %w", done, download.ErrUnarrived), exit.Lost,
-		"keep the old copy and its kit, and the old disks if you have them; holdfast recover --offsite with --list shows what the copy has of those backups")
+	return exit.WithRemedy(fmt.Errorf("%s: %w", done, download.ErrUnarrived), exit.Lost,
+		remedy.Stepf("keep the old copy and its kit, and the old disks if you have them; %v shows what the copy has of those backups",
+			remedy.Command{"recover", "--offsite", "with", "--list"}))
 }
 
 // checkKitIsNewest comes before anything is made. Setup and a repeated move only warn: their owner has seen the data.
@@ -139,7 +139,7 @@ func (m *mover) setInterimAside() (todo []messages.Todo) {
 			m.session.Warn("the gateway needs --vault %s from now on: %v", m.plan.Name, err)
 		}
 		todo = append(todo, messages.Todo{Kind: "restart", Message: "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
-			Items: []string{"holdfast bucket list --vault " + name}})
+			Items: []string{remedy.Command{"bucket", "list", "--vault", name}.String()}})
 	}
 	return todo
 }
@@ -161,8 +161,9 @@ func (m *mover) planNewStore() error {
 		return err
 	}
 	if m.plan.Own.Adopted {
-		return exit.WithHint(errors.New("the folders of --store hold a store already"), exit.Usage,
-			"name an empty folder; if that store still works: holdfast recover --phrase-file KIT --store DIR")
+		return exit.WithRemedy(errors.New("the folders of --store hold a store already"), exit.Usage,
+			remedy.Stepf("name an empty folder"),
+			remedy.Command{"recover", "--phrase-file", "KIT", "--store", "DIR"}.Step().When("if that store still works"))
 	}
 	return nil
 }
@@ -198,8 +199,9 @@ func (m *mover) checkSameTime() error {
 	if m.move.AsOf.Equal(m.copy.AsOf) {
 		return nil
 	}
-	return exit.WithHint(fmt.Errorf("nothing was carried now, because vault %s was already filled from the copy as of another time", m.plan.Name), exit.Usage,
-		"to go on with that vault: holdfast setup PATH; to fill a further one: holdfast vault move --again with the same --from-offsite, --as-of and kit")
+	return exit.WithRemedy(fmt.Errorf("nothing was carried now, because vault %s was already filled from the copy as of another time", m.plan.Name), exit.Usage,
+		remedy.Stepf("to go on with that vault: %v", remedy.Command{"setup", "PATH"}),
+		remedy.Stepf("to fill a further one: %v with the same --from-offsite, --as-of and kit", remedy.Command{"vault", "move", "--again"}))
 }
 
 // announceCopy says what the move has to download, and warns of what an earlier run has carried.
@@ -211,16 +213,17 @@ func (m *mover) announceCopy(s move.Survey) error {
 		return err
 	}
 	if m.move.Created() && !m.move.AsOf.Equal(m.copy.AsOf) && !m.copy.AsOf.IsZero() {
-		m.session.Warn("snapshots that an earlier run has carried stay in the new vault, also if they were uploaded after that time; check holdfast snapshots afterwards")
+		m.session.Warn("snapshots that an earlier run has carried stay in the new vault, also if they were uploaded after that time; check %v afterwards",
+			remedy.Command{"snapshots"})
 	}
 	if m.copy.AsOf.IsZero() && (!m.move.Created() || !m.move.AsOf.IsZero()) {
-		m.session.say("That is the copy's newest state. After a break-in, add --as-of with a time before it; holdfast recover --offsite with --list shows the uploads.")
+		m.session.say("That is the copy's newest state. After a break-in, add --as-of with a time before it; %v shows the uploads.",
+			remedy.Command{"recover", "--offsite", "with", "--list"})
 	}
 	if d := s.Deleted; m.copy.AsOf.IsZero() && d != m.toldDeleted {
 		m.toldDeleted = d
-		m.session.Warn("left out as deleted, although the copy still has their data: %s and %s; if an intruder deleted them, "+
-			"add --as-of with a time before the break-in; holdfast recover --offsite with --list shows the uploads",
-			prose.Plural(d.Snapshots, "snapshot"), prose.Plural(d.States, "bucket state"))
+		m.session.Warn("left out as deleted, although the copy still has their data: %s and %s; if an intruder deleted them, add --as-of with a time before the break-in; %v shows the uploads",
+			prose.Plural(d.Snapshots, "snapshot"), prose.Plural(d.States, "bucket state"), remedy.Command{"recover", "--offsite", "with", "--list"})
 	}
 	m.move.AsOf = m.copy.AsOf
 	m.needed = slices.DeleteFunc(m.copy.Segments(), s.IsReleased)
@@ -255,7 +258,7 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []messages.Todo {
 	if m.move.HasOld() {
 		m.session.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
 		if len(m.plan.Store) == 0 {
-			m.session.say("If the old vault's nodes have backups that never reached the copy, add them with: holdfast vault move --late")
+			m.session.say("If the old vault's nodes have backups that never reached the copy, add them with: %v", remedy.Command{"vault", "move", "--late"})
 		}
 	}
 	m.session.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
@@ -267,27 +270,28 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []messages.Todo {
 		add("fix_switch", "Fix this: "+text+".")
 	}
 	if len(m.plan.Charter.Guardians) > 0 {
-		add("tell_guardians", "Ask each guardian to confirm their share of the new vault:", "holdfast guardian confirm")
+		add("tell_guardians", "Ask each guardian to confirm their share of the new vault:", remedy.Command{"guardian", "confirm"}.String())
 	}
 	if len(r.Behind.Devices) > 1 || len(r.Behind.Devices) > 0 && m.move.HasOld() {
-		add("join_device", "Each other machine that used the old vault must join the new one:", "holdfast vault join --phrase-file NEW-KIT")
+		add("join_device", "Each other machine that used the old vault must join the new one:", remedy.Command{"vault", "join", "--phrase-file", "NEW-KIT"}.String())
 	}
 	if r.Behind.Past && !m.move.HasOld() {
 		add("new_keys", "The secrets of the buckets' access keys were not in the copy. A gateway that gets its keys from variables or a file "+
-			"needs only its start, and removed or revoked keys stay refused. Otherwise make new keys:", "holdfast s3 key add NAME")
+			"needs only its start, and removed or revoked keys stay refused. Otherwise make new keys:", remedy.Command{"s3", "key", "add", "NAME"}.String())
 	}
 	if r.Behind.Past {
 		add("close_again", "The copy knows nothing after its last update. If you have closed a bucket or ended a key since then, do that again.")
 	}
 	if pending, _ := m.plan.Successor().Book().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
-		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", "holdfast setup")
+		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", remedy.Command{"setup"}.String())
 	}
 	switch {
 	case m.ofSetup || destination.Any(m.plan.Home, m.plan.Name): // setup offers one itself
 	case m.copy.Address.IsFriend():
-		add("offsite", "Give the new vault its copy. Ask your friend for the line of holdfast offsite keep --new-line, then:", "holdfast offsite add LINE")
+		add("offsite", m.session.Sprintf("Give the new vault its copy. Ask your friend for the line of %v, then:",
+			remedy.Command{"offsite", "keep", "--new-line"}), remedy.Command{"offsite", "add", "LINE"}.String())
 	default:
-		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", "holdfast offsite add "+shell.Quote(m.copy.Address.String()))
+		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", remedy.Command{"offsite", "add", m.copy.Address.String()}.String())
 	}
 	add("keep_old", "Keep the old copy at least until the new vault's copy is complete, because only it may have your newest backups. Keep the old kit as long as the old copy exists.")
 	return todo

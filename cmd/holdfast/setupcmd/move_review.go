@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/gateway/bucketcopy"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/datakind"
@@ -204,6 +205,6 @@ func (m *mover) reviewBranches(s move.Survey) error {
 	if !s.Undecided || m.anyway || m.noSwitch || m.session.timers.Dry {
 		return nil
 	}
-	return exit.WithHint(errors.New("nothing was carried: "+strings.Join(s.Doubts, "; ")), exit.Network,
-		"add that to the same command; holdfast recover --offsite with --list shows the snapshots of each branch")
+	return exit.WithRemedy(errors.New("nothing was carried: "+strings.Join(s.Doubts, "; ")), exit.Network,
+		remedy.Stepf("add that to the same command; %v shows the snapshots of each branch", remedy.Command{"recover", "--offsite", "with", "--list"}))
 }

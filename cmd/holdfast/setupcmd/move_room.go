@@ -85,7 +85,7 @@ func (m *mover) moreRoom(room move.Room, lacks int64) remedy.Remedy {
 		return remedy.Remedy{Kind: situation.KindOf(status.StepMakeRoom), Text: "make room on the store's disks, and run the same command again"}
 	}
 	more := situation.MoreSpace(situation.KindOf(status.StepMoreSpace), askToOffer(room, size), size, room.LimitedBy...)
-	more.Text += "; then run the same command again"
+	more = more.Then("; then run the same command again")
 	return more
 }
 
@@ -104,7 +104,7 @@ func (m *mover) moreRoomFor(s move.Shortage) remedy.Remedy {
 
 func largerMainVolume(ask string, operators []string) remedy.Remedy {
 	more := situation.LargerOffer(situation.KindOf(status.StepMoreSpace), ask+" on the main volume, which alone takes writes to buckets", operators...)
-	more.Text += "; then run the same command again"
+	more = more.Then("; then run the same command again")
 	return more
 }
 
@@ -193,7 +193,7 @@ func (m *mover) endOfOld(r move.Result) []messages.Todo {
 	if old.Carried != nil {
 		writes = old.Carried.Writes
 	}
-	check := []string{"holdfast status --vault " + m.move.OldName}
+	check := []string{remedy.Command{"status", "--vault", m.move.OldName}.String()}
 	switch gap, isOpen := old.Gap(writes); {
 	case isOpen:
 		keep := "Keep the old kit, and let no operator evict the old vault"

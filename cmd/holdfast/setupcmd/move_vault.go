@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/network/pass"
 	"holdfast/vault/deletion/longpast"
@@ -56,7 +57,7 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 func (m *mover) warnOfLateFlags() {
 	has := move.Rules(m.plan.Charter)
 	if past, _ := longpast.Stated(m.plan.Charter); m.shown == "" && m.session.pastFlags.Apply(past) != past {
-		m.session.Warn("the new vault exists, so its long past stays; to alter it: holdfast vault change --vault %s --phrase-file KIT", m.move.Target())
+		m.session.Warn("the new vault exists, so its long past stays; to alter it: %v", remedy.Command{"vault", "change", "--vault", m.move.Target(), "--phrase-file", "KIT"})
 	}
 	for flag, is := range map[string]time.Duration{
 		"retention": has.Retention, "cooling-off": has.Cooling, "trash": has.Trash,
@@ -65,8 +66,9 @@ func (m *mover) warnOfLateFlags() {
 		want, err := cli.ParseSpan(m.session.cmd.Flag(flag).Value.String())
 		differs := err != nil || want != is
 		if differs && m.session.given(flag) && m.shown == "" {
-			m.session.Warn("the new vault exists, so --%s has no effect; to alter it: holdfast vault change --vault %s --phrase-file KIT%s",
-				flag, m.move.Target(), prose.Mark(len(m.plan.Charter.Guardians) == 0, "; it has no guardians, so its protection can only be raised"))
+			m.session.Warn("the new vault exists, so --%s has no effect; to alter it: %v%s",
+				flag, remedy.Command{"vault", "change", "--vault", m.move.Target(), "--phrase-file", "KIT"},
+				prose.Mark(len(m.plan.Charter.Guardians) == 0, "; it has no guardians, so its protection can only be raised"))
 		}
 	}
 }
@@ -163,8 +165,8 @@ func (m *mover) offerGuardians(ctx context.Context, old move.OldGuardians) error
 	case move.LacksFiles:
 		missing := strings.Join(old.Unknown, ", ")
 		if !m.session.asks(true) {
-			return exit.WithHint(fmt.Errorf("no vault was created: this machine lacks the public files of the guardians %s", missing), exit.Usage,
-				"add --guardian with the .pub file of every guardian, or with a name from holdfast guardian invite; or add --no-guardians")
+			return exit.WithRemedy(fmt.Errorf("no vault was created: this machine lacks the public files of the guardians %s", missing), exit.Usage,
+				remedy.Stepf("add --guardian with the .pub file of every guardian, or with a name from %v; or add --no-guardians", remedy.Command{"guardian", "invite"}))
 		}
 		m.session.say("\nThis machine lacks the public files of the guardians %s. Give each guardian's .pub file, or invite them again.", missing)
 	}
@@ -221,7 +223,7 @@ func (m *mover) announceKit(ctx context.Context) error {
 	}
 	m.announced = true
 	if err := m.plan.Written.WritePapers(m.plan.Pages, m.plan.Charter); err != nil {
-		m.session.WarnAs(messages.WarnKitOutdated, "a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
+		m.session.WarnAs(messages.WarnKitOutdated, "a page for printing is missing: %v; %v makes it", err, remedy.Command{"vault", "paper", "--phrase-file", "KIT"})
 	}
 	people := m.plan.People
 	if m.plan.Start != setup.StartNew {

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/cmd/holdfast/offsitecmd"
 	"holdfast/health"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/destination"
 	"holdfast/offsite/remote"
 )
@@ -103,8 +104,8 @@ func (s *installer) offsiteStep(ctx context.Context) {
 			s.session.step("offsite", stateDone, "The off-site copy follows each backup.")
 		}
 	case s.plan.OnStore() && s.plan.Own.Listen == "" && !destination.Any(s.plan.Home, s.plan.Name):
-		s.session.todo("offsite", "Fire or ransomware here would end all backups. Add an off-site copy. "+
-			"One friend can keep it, with holdfast offsite keep DIR --offer SIZE. For a bucket or a disk:", health.HintOffsite)
+		s.session.todo("offsite", s.session.Sprintf("Fire or ransomware here would end all backups. Add an off-site copy. One friend can keep it, with %v. For a bucket or a disk:",
+			remedy.Command{"offsite", "keep", "DIR", "--offer", "SIZE"}), health.HintOffsite().String())
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/nodehost"
@@ -70,7 +71,7 @@ func (s *session) oldMachineStep(ctx context.Context, v *vault.Session) {
 		}
 		s.step("old_machine", stateSkipped, "It keeps its rights.")
 		s.todo("revoke", "If the machine "+machineText(d)+" is lost or replaced, revoke it. Its backups stay:",
-			"holdfast vault device revoke "+d.Grant.Device.String()+" --phrase-file KIT")
+			remedy.Command{"vault", "device", "revoke", d.Grant.Device.String(), "--phrase-file", "KIT"}.String())
 	}
 	s.tellOldNode(v)
 }
@@ -105,20 +106,20 @@ func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref strin
 // tellOldNode speaks of the old machine's other role: revoking a device does nothing about a node. A node that
 // answers is never called gone, since it may have moved.
 func (s *session) tellOldNode(v *vault.Session) {
-	const replace = "holdfast vault change --follow-network --phrase-file KIT"
+	replace := remedy.Command{"vault", "change", "--follow-network", "--phrase-file", "KIT"}.Step()
 	former, known := setup.FormerSelves(s.plan.Home)
 	c, answering := v.Replica.Charter(), setup.Answering(v)
 	for _, p := range former {
 		if slices.Contains(answering, p.Key) {
 			continue
 		}
-		remove := "holdfast network remove " + p.Fingerprint()
+		remove := remedy.Command{"network", "remove", p.Fingerprint()}.Step()
 		if _, votes := c.Member(p.Key); votes && !c.Follows() {
 			s.todo("old_node", "The old machine also ran a node of your vault. If that node is gone, "+
-				"ask the operators to run the first command. Then run the second:", remove, replace)
+				"ask the operators to run the first command. Then run the second:", remove.String(), replace.String())
 		} else {
 			s.todo("old_node", "The old machine is still in the network"+prose.Mark(p.Operator, ", with its node")+
-				". If it is gone, ask the operators to run:", remove)
+				". If it is gone, ask the operators to run:", remove.String())
 		}
 	}
 	switch hasNode := participants.Closed(nodehost.DefaultDir()); {
@@ -127,10 +128,10 @@ func (s *session) tellOldNode(v *vault.Session) {
 		s.todo("old_node", "All operators of your vault answer. If the old machine ran a node that has not moved, tell them that it is gone.")
 	default:
 		s.todo("old_node", "If the old machine also ran a node that has not moved, that node is gone too, and every vault on it has a smaller margin. "+
-			"Its saved keys bring it back, and no vault has to replace it:", "holdfast node resume --saved-keys FILE")
-		then, commands := "Then join:", []string{"holdfast network join CODE --offer SIZE"}
+			"Its saved keys bring it back, and no vault has to replace it:", remedy.Command{"node", "resume", "--saved-keys", "FILE"}.String())
+		then, commands := "Then join:", []string{remedy.Command{"network", "join", "CODE", "--offer", "SIZE"}.String()}
 		if !c.Follows() {
-			then, commands = "Then join, and replace the node in your vault:", append(commands, replace)
+			then, commands = "Then join, and replace the node in your vault:", append(commands, replace.String())
 		}
 		s.todo("old_node", "Without saved keys, you must join anew. "+thisnode.CostOfJoining+" "+
 			"Ask an operator for a new invitation, and have the operators remove the old machine. "+then, commands...)

@@ -15,6 +15,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/node/nodehost"
 	"holdfast/p2p/network/pass"
@@ -229,8 +230,8 @@ func (s *session) noteMissed(wanted []setup.Operator) {
 	}
 	without := "The vault was made without " + namesOf(missed) + ", which could not take data. When that has changed, "
 	if consent, _ := s.plan.Follow(); consent.AbsentAfter > 0 { // the vault exists, so there is no error
-		s.todo("add_operators", without+"the other operators run:", "holdfast network admit NAME")
+		s.todo("add_operators", without+"the other operators run:", remedy.Command{"network", "admit", "NAME"}.String())
 		return
 	}
-	s.todo("add_operators", without+"run:", health.HintFollow)
+	s.todo("add_operators", without+"run:", health.HintFollow().String())
 }

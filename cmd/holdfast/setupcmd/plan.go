@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/health/situation"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/ignorefile"
@@ -146,17 +147,20 @@ func (s *session) refused(err error) error {
 	const awaitOperators = "run the command again when more operators can be reached or have joined"
 	switch r.Reason {
 	case setup.SecondVault:
-		return exit.WithHint(r.Err, exit.Usage, "leave out --name and --vault; holdfast vault create makes further vaults")
+		return exit.WithRemedy(r.Err, exit.Usage, remedy.Stepf("leave out --name and --vault; %v makes further vaults", remedy.Command{"vault", "create"}))
 	case setup.OtherKit:
-		return exit.WithHint(fmt.Errorf("--phrase-file: %w", r.Err), exit.WrongPhrase, "give that vault's kit; holdfast vault join adds another vault to this machine")
+		return exit.WithRemedy(fmt.Errorf("--phrase-file: %w", r.Err), exit.WrongPhrase, remedy.Stepf("give that vault's kit; %v adds another vault to this machine",
+			remedy.Command{"vault", "join"}))
 	case setup.OnlyReads:
-		return exit.WithHint(r.Err, exit.Usage, "add --phrase-file KIT to go on backing up into it; if the kit is lost, holdfast vault move carries everything into a new vault")
+		return exit.WithRemedy(r.Err, exit.Usage,
+			remedy.Stepf("add --phrase-file KIT to go on backing up into it"),
+			remedy.Stepf("%v carries everything into a new vault", remedy.Command{"vault", "move"}).When("if the kit is lost"))
 	case setup.BadName:
 		return exit.Usagef("--name: %w", r.Err)
 	case setup.Unfinished:
 		return s.unfinished(r.Err)
 	case setup.NotRestored:
-		return exit.WithHint(r.Err, exit.Usage, "restore your files first: holdfast recover --phrase-file KIT --target DIR")
+		return exit.WithRemedy(r.Err, exit.Usage, remedy.Stepf("restore your files first: %v", remedy.Command{"recover", "--phrase-file", "KIT", "--target", "DIR"}))
 	case setup.UnknownOperator:
 		return exit.WithHint(fmt.Errorf("--operator: %w", r.Err), exit.Usage, "the same command with --dry-run, and without --operator, lists the operators")
 	case setup.OperatorAway:
@@ -172,8 +176,9 @@ func (s *session) refused(err error) error {
 	case setup.BadStore:
 		return thisstore.Explain(r.Err)
 	case setup.StoreWithoutKeys:
-		return exit.WithHint(r.Err, exit.Usage,
-			"set "+cli.EnvHome+" as before; or add --phrase-file KIT, for a gateway with --take-over; to get files back first: holdfast recover --phrase-file KIT --store DIR")
+		return exit.WithRemedy(r.Err, exit.Usage,
+			remedy.Stepf("set %s as before; or add --phrase-file KIT, for a gateway with --take-over; to get files back first: %v",
+				cli.EnvHome, remedy.Command{"recover", "--phrase-file", "KIT", "--store", "DIR"}))
 	case setup.StoreLives:
 		return exit.WithRemedy(r.Err, exit.Usage, situation.Replace("to replace a disk and keep the backups", "OLD", "NEW"), unplugFirst())
 	}

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/store/seats"
 )
@@ -124,7 +125,8 @@ func (s *installer) showExisting(context.Context) error {
 		late = append(late, t.flag)
 	}
 	if late = slices.DeleteFunc(late, func(flag string) bool { return !s.session.given(flag) }); len(late) > 0 {
-		s.session.Warn("only a new vault takes --%s; holdfast vault show prints this one's rules, and holdfast vault change alters them; lowering its protection needs guardians", strings.Join(late, ", --"))
+		s.session.Warn("only a new vault takes --%s; %v prints this one's rules, and %v alters them; lowering its protection needs guardians",
+			strings.Join(late, ", --"), remedy.Command{"vault", "show"}, remedy.Command{"vault", "change"})
 	}
 	return nil
 }
@@ -133,7 +135,7 @@ func (s *session) settleOperators(ctx context.Context) error {
 	l, err := seats.Load(s.plan.Home.Dir)
 	offeredLocalStore := err == nil && l.Network() == s.plan.Offer.Network && l.Listen == ""
 	if offeredLocalStore && len(s.plan.Chosen) == seats.Count {
-		s.say("It is kept in this machine's store. %s", thisstore.PromiseOf(l, s.OutWords))
+		s.say("It is kept in this machine's store. %v", thisstore.PromiseOf(l, s.OutWords))
 		return nil
 	}
 	s.showOperators()

@@ -11,6 +11,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/recovery/paper"
@@ -96,7 +97,7 @@ func (s *installer) conclude(err error) error {
 		s.session.line("")
 	}
 	if err == nil && openTodo(s.session.left) == "" {
-		s.session.say("Setup is complete. To check on your backups: holdfast status")
+		s.session.say("Setup is complete. To check on your backups: %v", remedy.Command{"status"})
 	} else {
 		s.session.say("Setup is NOT complete.")
 	}

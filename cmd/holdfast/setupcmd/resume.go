@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/lossalarm"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/recovery/resume"
@@ -55,7 +56,7 @@ func (s *resumer) readResumeFlags() (err error) {
 		return nil
 	}
 	if s.reviewed, err = resume.ReadReviewed(cli.Absolute(s.plan.ReviewedFile)); err != nil {
-		return exit.WithHint(err, exit.Usage, "name the file that an earlier holdfast setup has written for your review; nothing was made")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("name the file that an earlier %v has written for your review; nothing was made", remedy.Command{"setup"}))
 	}
 	for address, file := range s.reviewed.KeyFiles {
 		if file == "" && s.session.offsite.address == "" {
@@ -146,7 +147,7 @@ func (s *resumer) nameLosses(ctx context.Context) {
 	}
 	losses, _ := lossalarm.OfBackups(ctx, v)
 	for _, c := range losses {
-		s.session.todo(todoSuddenLoss, "Files are missing from the newest snapshot, which is the one that a recovery takes: "+c.Subject+". Next, "+c.Next)
+		s.session.todo(todoSuddenLoss, "Files are missing from the newest snapshot, which is the one that a recovery takes: "+c.Subject+". Next, "+s.session.Sprintf("%v", c.Plan()))
 	}
 }
 

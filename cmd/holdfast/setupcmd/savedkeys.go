@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/nodeconfig"
@@ -66,7 +67,7 @@ func (s *session) nodeStep(ctx context.Context, v *vault.Session) error {
 	case c.Follows():
 		s.todo("admit", "The rebuilt node is a new server. Read its fingerprint to the other operators. It votes again once they have run:", thisnode.HintAdmit(nodehost.DefaultDir()))
 	default:
-		s.todo("renew", "The rebuilt node votes in a vault again once its owner has run this command. Run it, and ask every other shop to run it once:", thisnode.HintRenew)
+		s.todo("renew", "The rebuilt node votes in a vault again once its owner has run this command. Run it, and ask every other shop to run it once:", thisnode.HintRenew().String())
 	}
 	return ctx.Err()
 }
@@ -156,7 +157,7 @@ func (s *session) rebuildNode(ctx context.Context, home string, fits func(identi
 	}
 	switch {
 	case err != nil:
-		hint := exit.Explain(err).Hint
+		hint := s.Sprintf("%v", exit.Explain(err).Hint)
 		s.failed(nodeStepName, "The node is NOT rebuilt", fmt.Errorf("%w%s", err, prose.Mark(hint != "", "; "+hint)))
 		return false
 	case r.Again:
@@ -170,19 +171,19 @@ func (s *session) rebuildNode(ctx context.Context, home string, fits func(identi
 
 // startNode installs no service where setup is to install no timer.
 func (s *session) startNode(ctx context.Context, dir string) {
-	const install = "holdfast node service install"
+	install := remedy.Command{"node", "service", "install"}.Step()
 	if _, err := node.Ask(ctx, dir); err == nil {
 		return
 	}
 	c, err := nodeconfig.ReadConfig(dir)
 	switch {
 	case err == nil && len(relocate.FitListen(c.Listen)) == 0:
-		s.todo("start_node", "Put this machine's address into `listen` in the node's node.toml. Then start the node:", install)
+		s.todo("start_node", "Put this machine's address into `listen` in the node's node.toml. Then start the node:", install.String())
 	case s.plan.NoSchedule:
-		s.todo("start_node", "Start the node, with holdfast node run or as a service:", install)
+		s.todo("start_node", s.Sprintf("Start the node, with %v or as a service:", remedy.Command{"node", "run"}), install.String())
 	default:
 		if service, err := thisnode.StartService(ctx, s.App, dir); err != nil {
-			s.failed(nodeStepName, "The node does NOT run", err, install)
+			s.failed(nodeStepName, "The node does NOT run", err, install.String())
 		} else {
 			s.say("It runs as service %s.", service.Name)
 		}

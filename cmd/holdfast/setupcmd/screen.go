@@ -10,6 +10,7 @@ import (
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 )
 
@@ -98,10 +99,10 @@ func (s *installer) showNextSteps() {
 		switch t.Kind {
 		case "print_kit":
 			s.session.showNumbered(i+1, "Print the kit, the key to your data, and keep it in another building:", t.Items)
-			s.session.line("   %s", s.session.Hints.Complete("Then remove it from this machine: holdfast vault paper --printed"))
+			s.session.line("   Then remove it from this machine: %v", remedy.Command{"vault", "paper", "--printed"})
 		case "offsite":
-			s.session.showNumbered(i+1, "Fire or ransomware here would end all backups. Keep a copy at a friend, "+
-				"in a bucket or on a disk. To see how: holdfast offsite add --help", nil)
+			s.session.showNumbered(i+1, s.session.Sprintf("Fire or ransomware here would end all backups. Keep a copy at a friend, in a bucket or on a disk. To see how: %v",
+				remedy.Command{"offsite", "add", "--help"}), nil)
 		default:
 			s.session.showNumbered(i+1, t.Message, t.Items)
 		}
@@ -109,7 +110,7 @@ func (s *installer) showNextSteps() {
 }
 
 func (s *session) showNumbered(number int, text string, items []string) {
-	for _, line := range prose.Fold(fmt.Sprintf("%d. %s", number, visible.Text(s.Hints.Complete(text))), "   ", s.Width()) {
+	for _, line := range prose.Fold(fmt.Sprintf("%d. %s", number, visible.Text(text)), "   ", s.Width()) {
 		s.line("%s", line)
 	}
 	for _, item := range items {

@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/cmd/holdfast/vaultcmd"
+	"holdfast/internal/remedy"
 	"holdfast/recovery/resume"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/local"
@@ -98,7 +99,7 @@ func needsPaths(_ *cobra.Command, paths []string) error {
 	if len(paths) > 0 {
 		return nil
 	}
-	return exit.WithHint(errors.New("name the folders to back up: holdfast setup PATH"), exit.Usage, exit.Explain(errNowhere()).Hint)
+	return exit.WithRemedy(errors.New("name the folders to back up: holdfast setup PATH"), exit.Usage, exit.Explain(errNowhere()).Hint...)
 }
 
 func (f *flags) define(c *cobra.Command, r *setup.Request) {
@@ -199,8 +200,8 @@ func (s *installer) run(ctx context.Context, paths []string) error {
 		return err
 	}
 	if s.plan.Start == setup.StartNew && s.session.savedKeys != "" {
-		return exit.WithHint(errors.New("--saved-keys needs a vault that exists"), exit.Usage,
-			"add --phrase-file KIT; or rebuild only the node: holdfast node resume --saved-keys FILE")
+		return exit.WithRemedy(errors.New("--saved-keys needs a vault that exists"), exit.Usage,
+			remedy.Stepf("add --phrase-file KIT; or rebuild only the node: %v", remedy.Command{"node", "resume", "--saved-keys", "FILE"}))
 	}
 	if s.plan.Start == setup.StartNew && !s.plan.StartOver && len(paths) == 0 {
 		return needsPaths(s.session.cmd, paths)

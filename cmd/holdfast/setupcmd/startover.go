@@ -70,7 +70,7 @@ func (s *session) giveUpStep(ctx context.Context) error {
 	}
 	s.step("store", stateDone, "The old store is set aside.")
 	s.todo("keep_old", "Keep the old kit. If the old disk returns, its backups can be read with:",
-		cli.EnvHome+"="+shell.Quote(store.FormerHome(s.plan.Dead))+" holdfast snapshots")
+		s.Sprintf("%s=%s %v", cli.EnvHome, shell.Quote(store.FormerHome(s.plan.Dead)), remedy.Command{"snapshots"}))
 	return nil
 }
 

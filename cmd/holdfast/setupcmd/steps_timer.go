@@ -29,14 +29,14 @@ func (s *installer) scheduled(ctx context.Context, book jobs.Book, j jobs.Job, s
 			continue
 		}
 		s.session.step("schedule", st, "Backups are set for %s, but will NOT start: %s.", j.Schedule, trouble.Cause)
-		s.todoOnce("start_scheduler", "No backup starts by itself: "+trouble.Cause+". To change that:", trouble.Next)
+		s.todoOnce("start_scheduler", "No backup starts by itself: "+trouble.Cause+". To change that:", s.session.Sprintf("%v", trouble.Next))
 		s.session.idle = true
 		return
 	}
 	s.session.step("schedule", st, "Backups run %s.", j.Schedule)
 	if home, _ := os.UserHomeDir(); ofUser && mounts.ComesWithLogin(home) { // the timer was installed below it
 		s.todoOnce("repair_at_login", "Your home folder seems to be unlocked only when you log in. After a reboot, no backup runs until then. "+
-			"To start the timers at each login:", "echo '"+timeralarm.RepairCommand+" --quiet >/dev/null' >>~/.profile")
+			"To start the timers at each login:", s.session.Sprintf("echo '%v --quiet >/dev/null' >>~/.profile", timeralarm.RepairCommand()))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault"
 )
 
@@ -100,7 +101,7 @@ func (s *session) kitStep() {
 	}
 	if s.plan.Written.Kit != nil && (s.plan.Start != setup.StartExisting || len(s.plan.Draft.Jobs) == 0) {
 		if err := s.plan.Written.WritePapers(s.plan.Pages, s.plan.Charter); err != nil {
-			s.WarnAs(messages.WarnKitOutdated, "a page for printing is missing: %v; holdfast vault paper --phrase-file KIT makes it", err)
+			s.WarnAs(messages.WarnKitOutdated, "a page for printing is missing: %v; %v makes it", err, remedy.Command{"vault", "paper", "--phrase-file", "KIT"})
 		}
 		s.announcePapers(stateDone, "The kit is written.")
 	} else if len(s.papersLeft()) > 0 {

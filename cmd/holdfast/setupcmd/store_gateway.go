@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/offsitecmd"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/offsite/destination"
 	"holdfast/offsite/remote"
@@ -80,8 +81,9 @@ func (g GatewayVault) Make(ctx context.Context, a *cli.App, folders thisstore.Fo
 		return false, err
 	}
 	if move.IsFilling(s.plan.Home) {
-		return false, exit.WithHint(errors.New("the store is not yet filled from the off-site copy, so nothing is served"), exit.Usage,
-			"let holdfast vault move --from-offsite finish; if it was interrupted, run it again")
+		return false, exit.WithRemedy(errors.New("the store is not yet filled from the off-site copy, so nothing is served"), exit.Usage,
+			remedy.Stepf("let %v", remedy.Command{"vault", "move", "--from-offsite", "finish"}),
+			remedy.Stepf("run it again").When("if it was interrupted"))
 	}
 	if err := s.session.findVault(ctx); err != nil {
 		return false, err
@@ -168,7 +170,7 @@ func (s gatewayStart) askForCopy(book destination.Book) error {
 func (s gatewayStart) askedCopy() destination.Asked {
 	f := s.session.offsite
 	asked := destination.Asked{Address: f.destination().Address, Line: f.line, NoLocks: f.noLocks, Further: f.further, Since: s.session.Clock()}
-	asked.WayBack = "holdfast vault move --from-offsite " + shell.Quote(f.address)
+	asked.WayBack = remedy.Command{"vault", "move", "--from-offsite", f.address}.String()
 	if f.keyFile != "" && f.keyFile != "-" {
 		asked.KeyFile = f.keyFile
 		asked.WayBack += " --key-file " + shell.Quote(f.keyFile)
@@ -269,7 +271,7 @@ func (s gatewayStart) recallGatewayVault(ctx context.Context) error {
 		if isMoved {
 			s.session.Warn("this vault has a NEW kit, which you must save; the old kit brings back only the old data, but keep it as long as the old off-site copy exists")
 		}
-		s.session.Warn("the kit is still in %s, and is lost with this machine; print it, then: holdfast vault paper --printed", kit.Page())
+		s.session.Warn("the kit is still in %s, and is lost with this machine; print it, then: %v", kit.Page(), remedy.Command{"vault", "paper", "--printed"})
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/mounts"
 	"holdfast/p2p/network/pass"
 )
@@ -55,7 +56,7 @@ func (s *session) showDisks() {
 		share := s.OutWords(fmt.Sprintf("%-7s", prose.Plural(f.Seats, "seat")), fmt.Sprintf("%-9s", thisstore.Share(f.Seats)))
 		s.line("  disk %d  %s  %s", f.Disk, share, f.Path)
 	}
-	s.say("%s", thisstore.PromiseOf(s.plan.Own.Layout, s.OutWords))
+	s.say("%v", thisstore.PromiseOf(s.plan.Own.Layout, s.OutWords))
 }
 
 const threeWays = `There are three ways to start:
@@ -65,9 +66,10 @@ const threeWays = `There are three ways to start:
 
 // errNowhere ends a set-up on a machine that has neither a store nor a network.
 func errNowhere() error {
-	return exit.WithHint(errors.New("this machine has no place for backups yet"), exit.Usage,
-		"to start alone on your own disks: holdfast setup PATH --store DIR; to found a network: holdfast network create; "+
-			"to join one: holdfast network join CODE; for an open network, add --bootstrap ADDR")
+	return exit.WithRemedy(errors.New("this machine has no place for backups yet"), exit.Usage,
+		remedy.Stepf("to start alone on your own disks: %v", remedy.Command{"setup", "PATH", "--store", "DIR"}),
+		remedy.Stepf("to found a network: %v", remedy.Command{"network", "create"}),
+		remedy.Stepf("to join one: %v; for an open network, add --bootstrap ADDR", remedy.Command{"network", "join", "CODE"}))
 }
 
 // offerWays lets a person on an empty machine choose how to start. Starting alone goes on at once.

@@ -3,7 +3,6 @@ package setupcmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -26,7 +25,7 @@ func (s *session) say(format string, args ...any) {
 		s.line("")
 		s.say(format, args...)
 	} else if !s.JSON {
-		s.PrintSentence(fmt.Sprintf(format, args...))
+		s.PrintSentence(s.Sprintf(format, args...))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
 	"holdfast/vault/deletion/longpast"
@@ -133,8 +134,8 @@ func (s *session) warnOfLateTimes(has ledger.Charter) {
 		late = append(late, "the long past's flags")
 	}
 	if len(late) > 0 {
-		s.Warn("vault %s exists and has other rules, so there is no effect from %s; holdfast vault show lists its rules, and holdfast vault change alters them%s",
-			s.plan.Name, strings.Join(late, ", "), prose.Mark(len(has.Guardians) == 0, "; without guardians, a waiting time can only be raised"))
+		s.Warn("vault %s exists and has other rules, so there is no effect from %s; %v lists its rules, and %v alters them%s",
+			s.plan.Name, strings.Join(late, ", "), remedy.Command{"vault", "show"}, remedy.Command{"vault", "change"}, prose.Mark(len(has.Guardians) == 0, "; without guardians, a waiting time can only be raised"))
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/gateway/bucketpast"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
 	"holdfast/snapshot/restorer"
@@ -27,7 +28,9 @@ import (
 )
 
 // HintRestoreBucket is the command that restores a bucket.
-const HintRestoreBucket = "holdfast restore --bucket NAME --target DIR"
+func HintRestoreBucket() remedy.Command {
+	return remedy.Command{"restore", "--bucket", "NAME", "--target", "DIR"}
+}
 
 // BucketFlags choose a bucket in place of a snapshot.
 type BucketFlags struct {
@@ -57,7 +60,8 @@ func (b BucketFlags) Check(f catalog.Filter) error {
 	case f.Chooses():
 		return exit.Usagef("--bucket cannot be used with --device, --host, --path or --tag, which choose snapshots")
 	case !bucket.ValidName(b.Name) && !bucket.Internal(b.Name):
-		return exit.Usagef("--bucket: %q is not the name of a bucket; holdfast bucket list shows them", b.Name)
+		return exit.WithRemedy(fmt.Errorf("--bucket: %q is not the name of a bucket", b.Name), exit.Usage,
+			remedy.Stepf("%v shows the buckets", remedy.Command{"bucket", "list"}))
 	}
 	_, err := b.time(time.Now())
 	return err
@@ -139,17 +143,20 @@ func (b *Bucket) Close() {
 
 // StaleBucket is the end of a command that has read a bucket whose Doubt is set.
 func StaleBucket(err error) error {
-	return exit.WithHint(err, exit.Unread, "if nodes are away, run the same command again when they are back; holdfast status says how many answer")
+	return exit.WithRemedy(err, exit.Unread,
+		remedy.Stepf("run the same command again when they are back").When("if nodes are away"),
+		remedy.Stepf("%v says how many answer", remedy.Command{"status"}))
 }
 
 func explainTable(err error) error {
 	switch {
 	case errors.Is(err, tablestore.ErrNoTable):
-		return exit.WithHint(tablestore.ErrNoTable, exit.Failed, "holdfast snapshots lists what it has")
+		return exit.WithRemedy(tablestore.ErrNoTable, exit.Failed, remedy.Stepf("%v lists what it has", remedy.Command{"snapshots"}))
 	case errors.Is(err, tablestore.ErrFuture), errors.As(err, new(*tablestore.TooEarlyError)):
-		return exit.WithHint(err, exit.Usage, "give --at another time; holdfast hold list shows those of the held states")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("give --at another time; %v shows those of the held states", remedy.Command{"hold", "list"}))
 	case errors.Is(err, tablestore.ErrUnusable), errors.Is(err, tablestore.ErrMalformed):
-		return exit.WithHint(err, exit.Integrity, "holdfast trash list shows whether the commit can be brought back; --at TIME reads an earlier state")
+		return exit.WithRemedy(err, exit.Integrity,
+			remedy.Stepf("%v shows whether the commit can be brought back; --at TIME reads an earlier state", remedy.Command{"trash", "list"}))
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
 	"holdfast/snapshot"
@@ -75,9 +76,11 @@ func NotInside(err error, snap catalog.Snapshot) error {
 		return poll.Absent("the path is not in what can be read of bucket "+snap.Bucket, err, snap.Doubt)
 	}
 	if snap.Bucket != "" {
-		return exit.WithHint(err, exit.Failed, "see what is in the bucket: holdfast ls --bucket "+snap.Bucket+" /")
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("see what is in the bucket: %v", remedy.Command{"ls", "--bucket", snap.Bucket, "/"}))
 	}
-	return exit.WithHint(err, exit.Failed, fmt.Sprintf("snapshot %s holds %s; give the full path, which holdfast find NAME prints; holdfast snapshots lists the others, and --path chooses among them", snap.ID()[:8], SourceText(snap)))
+	return exit.WithRemedy(err, exit.Failed,
+		remedy.Stepf("snapshot %s holds %s; give the full path, which %v prints", snap.ID()[:8], SourceText(snap), remedy.Command{"find", "NAME"}),
+		remedy.Stepf("%v lists the others, and --path chooses among them", remedy.Command{"snapshots"}))
 }
 
 func ErrMayNotRead() error {

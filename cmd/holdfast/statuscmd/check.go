@@ -117,13 +117,13 @@ func checkVault(ctx context.Context, a *cli.App, o check.Options, refs []string)
 	case len(h.IllCoded) > 0 || h.Missing > 0 || len(h.False) > 0:
 		return exit.WithHint(errBadData, exit.Integrity, "the damaged items are listed above; restore from another snapshot")
 	case len(now.Rescue.From) > 0:
-		return unreadable(now, "")
+		return unreadable(now, remedy.Remedy{})
 	case slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Lost }) && findings.Lost > 0:
 		return lostItems(a.Situation(), now)
 	case findings.Lost > 0 && o.ReadData < 1:
-		return unreadable(now, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
+		return unreadable(now, remedy.Remedy{Text: a.Sprintf("try again when more nodes are up; restore and %v also look at other nodes", remedy.Command{"check", "--read-data"})})
 	case findings.Lost > 0, len(h.Broken) > 0:
-		return exit.AwaitNodes(errReach, exit.OutOfReach, "try again when more nodes are up")
+		return exit.AwaitNodes(errReach, exit.OutOfReach, remedy.Stepf("try again when more nodes are up"))
 	case findings.Doubtful > 0:
 		return inDoubt()
 	case h.BucketErr != nil:
@@ -132,7 +132,7 @@ func checkVault(ctx context.Context, a *cli.App, o check.Options, refs []string)
 		c, _ := health.OfBuckets(now.Buckets)
 		return announce.Attention(c)
 	case findings.Missing > 0:
-		return exit.AwaitNodes(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
+		return exit.AwaitNodes(errBadShards, exit.Below, remedy.Stepf("repair or replace the nodes named above; %v shows the progress", remedy.Command{"status"}))
 	}
 	return cmp.Or(closedEnd(h.Closed, s.Replica.History.Revoked), incomplete(findings), notSafe(findings))
 }
@@ -150,12 +150,12 @@ func lostItems(store situation.Store, st status.Status) error {
 // explainBuckets gives the failure of the buckets' check its exit code.
 func explainBuckets(err error) error {
 	if err = fmt.Errorf("the buckets could not be checked completely: %w", err); errors.Is(err, object.ErrUnreadable) {
-		return exit.WithHint(err, exit.Integrity, "holdfast trash list shows whether a deleted commit can be brought back")
+		return exit.WithRemedy(err, exit.Integrity, remedy.Stepf("%v shows whether a deleted commit can be brought back", remedy.Command{"trash", "list"}))
 	}
 	if errors.Is(err, catalog.ErrOlderKeys) {
-		return exit.WithHint(err, exit.NoRight, health.HintNewestKey)
+		return exit.WithRemedy(err, exit.NoRight, health.HintNewestKey())
 	}
-	return exit.AwaitNodes(err, exit.OutOfReach, "try again when more nodes are up")
+	return exit.AwaitNodes(err, exit.OutOfReach, remedy.Stepf("try again when more nodes are up"))
 }
 
 // requireSnapshots fails for an ID that the vault lacks: a clean check would seem to vouch for it.
@@ -176,13 +176,13 @@ func requireSnapshots(ctx context.Context, a *cli.App, cat *catalog.Catalog, ref
 }
 
 func inDoubt() error {
-	return exit.WithHint(errDoubtful, exit.Below, "run holdfast check --read-data")
+	return exit.WithRemedy(errDoubtful, exit.Below, remedy.Stepf("run %v", remedy.Command{"check", "--read-data"}))
 }
 
 // notSafe returns an error if a check has found no damage, and the vault is still not safe.
 func notSafe(f status.Findings) error {
 	if v := f.Verdict(); !v.Safe() {
-		return exit.WithHint(fmt.Errorf("%w: the verdict is %s", announce.ErrAttention, v), exit.Attention, "the first line of holdfast status gives the reason and the next step")
+		return exit.WithRemedy(fmt.Errorf("%w: the verdict is %s", announce.ErrAttention, v), exit.Attention, remedy.Stepf("the first line of %v gives the reason and the next step", remedy.Command{"status"}))
 	}
 	return nil
 }
@@ -191,13 +191,13 @@ func notSafe(f status.Findings) error {
 func incomplete(f status.Findings) error {
 	switch {
 	case errors.Is(f.Doubt, bucketview.ErrLacksKey):
-		return exit.WithHint(f.Doubt, exit.NoRight, health.HintNewestKey)
+		return exit.WithRemedy(f.Doubt, exit.NoRight, health.HintNewestKey())
 	case errors.Is(f.Doubt, bucketview.ErrBlind):
 		return exit.WithHint(f.Doubt, exit.NoRight, "run the same command on a device that may read")
 	case health.DoubtsBuckets(f):
-		return exit.AwaitNodes(f.Doubt, exit.Network, "try again when more operators answer; holdfast status gives the reason")
+		return exit.AwaitNodes(f.Doubt, exit.Network, remedy.Stepf("try again when more operators answer; %v gives the reason", remedy.Command{"status"}))
 	case f.Doubt != nil:
-		return exit.AwaitNodes(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, "try again when more operators answer; holdfast status names the silent ones")
+		return exit.AwaitNodes(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, remedy.Stepf("try again when more operators answer; %v names the silent ones", remedy.Command{"status"}))
 	}
 	return nil
 }
@@ -210,9 +210,11 @@ func closedEnd(closed []catalog.Snapshot, revoked map[ident.PublicKey]bool) erro
 		switch {
 		case revoked[snap.Link.Entry.Lane]:
 		case errors.Is(snap.Closed, catalog.ErrOlderKeys):
-			end = cmp.Or(end, exit.WithHint(errClosed, exit.NoRight, health.HintNewestKey))
+			end = cmp.Or(end, exit.WithRemedy(errClosed, exit.NoRight, health.HintNewestKey()))
 		default:
-			return exit.WithHint(errClosed, exit.Integrity, "check the device that made them; holdfast vault device revoke DEVICE --phrase-file KIT blocks it, and holdfast forget SNAP --apply removes them")
+			return exit.WithRemedy(errClosed, exit.Integrity,
+				remedy.Stepf("check the device that made them; %v blocks it, and %v removes them",
+					remedy.Command{"vault", "device", "revoke", "DEVICE", "--phrase-file", "KIT"}, remedy.Command{"forget", "SNAP", "--apply"}))
 		}
 	}
 	return end
@@ -224,10 +226,9 @@ func PrintCheck(a *cli.App, h check.Health, now status.Status, ch ledger.Charter
 		now.Withstands = h.Operators // a repair during the check is not yet read
 		line := headlineFor(a, findings, now, ch, st)
 		if store := a.Situation(); store.Alone && store.HasFault() {
-			verdict, _, _ := strings.Cut(line, ":")
-			line = verdict + ": " + store.Cause() + "; next: " + store.Next().String()
+			line = remedy.Stepf("%s%s; next: %v", verdictLabel(findings, now), store.Cause(), store.Next())
 		}
-		a.PrintSentence(line)
+		a.PrintSentence(a.Sprintf("%v", line))
 	}
 	PrintBad(a, h.Bad)
 	printDamage(a, h, len(now.Rescue.From) > 0)
@@ -248,7 +249,7 @@ func PrintCheck(a *cli.App, h check.Health, now status.Status, ch ledger.Charter
 		a.Printf("buckets: %s\n", prose.Cut(prose.OneLine(h.BucketErr.Error()), 200))
 	}
 	if c, ok := health.OfBuckets(now.Buckets); ok {
-		a.PrintHint("ATTENTION: %s", c)
+		a.Printf("ATTENTION: %s\n", c)
 	}
 	for _, snap := range h.Closed {
 		a.Printf("%s\n", snaps.ClosedLine(snap))

@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault/status"
@@ -33,14 +34,14 @@ func runAudit(ctx context.Context, a *cli.App) error {
 	switch {
 	case st.Lied() > 0:
 		return exit.WithHint(errBadData, exit.Integrity, a.ErrTerms(
-			"the holders that are named have sent wrong bytes; the network repairs that data, and holdfast status shows their progress",
-			"the store repairs the damaged data, and holdfast status shows the progress"))
+			a.Sprintf("the holders that are named have sent wrong bytes; the network repairs that data, and %v shows their progress", remedy.Command{"status"}),
+			a.Sprintf("the store repairs the damaged data, and %v shows the progress", remedy.Command{"status"})))
 	case st.Report.LostCount > 0:
-		return unreadable(st, "try again when more nodes are up")
+		return unreadable(st, remedy.Stepf("try again when more nodes are up"))
 	case st.Doubtful > 0:
 		return inDoubt()
 	case !st.Whole():
-		return exit.WithHint(errBadShards, exit.Below, "the network rebuilds what stays missing; holdfast status shows the progress")
+		return exit.WithRemedy(errBadShards, exit.Below, remedy.Stepf("the network rebuilds what stays missing; %v shows the progress", remedy.Command{"status"}))
 	}
 	f := st.Findings(standing)
 	return cmp.Or(incomplete(f), notSafe(f))
@@ -60,7 +61,7 @@ func PrintAudit(a *cli.App, st status.Status, ch ledger.Charter, standing poll.S
 		return
 	}
 	findings := st.Findings(standing)
-	a.PrintSentence(headlineFor(a, findings, st, ch, standing))
+	a.PrintSentence(a.Sprintf("%v", headlineFor(a, findings, st, ch, standing)))
 	if a.OutHidesNetwork() {
 		printTroubledDisks(a, "some data is missing or damaged in", st)
 		a.Printf("took %s\n", prose.FormatSpan(took))
@@ -73,5 +74,5 @@ func PrintAudit(a *cli.App, st status.Status, ch ledger.Charter, standing poll.S
 		}
 		a.Printf("operator %s, node %s: %s; %d of %s proved\n", h.Name, h.Node.Short(), what, h.Proved, prose.Plural(h.Asked, "sample"))
 	}
-	a.Printf("%s; took %s\n", safety(findings, st, ch, standing), prose.FormatSpan(took))
+	a.Printf("%v; took %s\n", safety(findings, st, ch, standing, health.PlanFor), prose.FormatSpan(took))
 }

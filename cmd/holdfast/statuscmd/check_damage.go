@@ -13,6 +13,7 @@ import (
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/check"
 	"holdfast/vault/datakind"
 )
@@ -50,10 +51,10 @@ func printDamage(a *cli.App, h check.Health, inCopy bool) {
 		a.Printf("%s: %s\n", cmp.Or(prose.Mark(isLost(d), "lost"), "out of reach"), damagedItem(d))
 	}
 	if more := h.DamagedCount - mostDamageLines; more > 0 {
-		a.PrintHint("and %d more; to list them: holdfast check --json", more)
+		a.Printf("and %d more; to list them: %v\n", more, remedy.Command{"check", "--json"})
 	}
 	if slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Kind == datakind.IPFSRoots && isLost(d) }) {
-		a.Say("to mend a lost IPFS root from another copy: holdfast import car FILE --repair")
+		a.Say("to mend a lost IPFS root from another copy: %v", remedy.Command{"import", "car", "FILE", "--repair"})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault/check"
@@ -16,34 +17,34 @@ import (
 // This file holds what check and whatif say to a person who has disks and no network.
 
 // headlineFor is Headline in the words of the command's reader.
-func headlineFor(a *cli.App, f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
+func headlineFor(a *cli.App, f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) remedy.Remedy {
 	store := a.Situation()
 	hasNoOneToAsk := store.Alone && f.Verdict() == status.VerdictNoBackups
 	if !a.OutHidesNetwork() && !hasNoOneToAsk {
-		return Headline(f, st, ch, standing)
+		return Headline(f, st, ch, standing, health.PlanFor)
 	}
-	next := func(step status.Step) string { return "; next: " + store.Plan(step).String() }
+	next := func(step status.Step) remedy.Remedy { return remedy.Stepf("; next: %v", store.Plan(step)) }
 	switch f.Verdict() {
 	case status.VerdictSafe, status.VerdictEmpty, status.VerdictDeleted, status.VerdictWrong:
-		return Headline(f, st, ch, standing)
+		return Headline(f, st, ch, standing, health.PlanFor)
 	case status.VerdictReduced:
-		return health.SafeLabel(st) + "every byte can be read, but some spare data is missing; " + health.Margin(st) + next(st.NextForShards(ch, standing))
+		return remedy.Stepf("%severy byte can be read, but some spare data is missing; %s%v", health.SafeLabel(st), health.Margin(st), next(st.NextForShards(ch, standing)))
 	case status.VerdictUnknown:
 		why := a.NewestFound(standing)
 		if health.DoubtsBuckets(f) {
 			why = health.WhyBucketsUnknown(f, st)
 		}
-		return "not known to be safe: " + why + next(st.NextForDoubt(f, standing))
+		return remedy.Stepf("not known to be safe: %s%v", why, next(st.NextForDoubt(f, standing)))
 	case status.VerdictNoBackups:
 		facts := health.Facts{Charter: ch, Standing: standing, Status: st, Store: store}
-		return "not safe: " + facts.RefusesBackups() + next(st.NextForBackups(standing))
+		return remedy.Stepf("not safe: %s%v", facts.RefusesBackups(), next(st.NextForBackups(standing)))
 	case status.VerdictLost:
-		return "not safe: some data cannot be read now" + prose.Mark(len(st.Rescue.From) > 0, "; "+health.InCopy(st)) + next(st.NextForShards(ch, standing))
+		return remedy.Stepf("not safe: some data cannot be read now%s%v", prose.Mark(len(st.Rescue.From) > 0, "; "+health.InCopy(st)), next(st.NextForShards(ch, standing)))
 	case status.VerdictDoubtful:
-		return "not safe: it is in doubt whether all data can be read; next: holdfast check --read-data"
+		return remedy.Stepf("not safe: it is in doubt whether all data can be read; next: %v", remedy.Command{"check", "--read-data"})
 	}
-	return "not safe: " + everyByte(st) + " can be read, but too much spare data is missing" +
-		prose.Mark(!f.Accepts, ", and no backup is possible") + next(st.NextForShards(ch, standing))
+	return remedy.Stepf("not safe: %s can be read, but too much spare data is missing%s%v",
+		everyByte(st), prose.Mark(!f.Accepts, ", and no backup is possible"), next(st.NextForShards(ch, standing)))
 }
 
 // printEffort stands for the counts of segments, shards and chunks.

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/offsite/destination"
 	"holdfast/offsite/remote"
@@ -71,19 +72,19 @@ func rescueOf(copies []holdings.Copy, loss status.Loss) rescue {
 func (r rescue) whole() bool { return r.helps && !r.best.Behind }
 
 // verdict takes the place of the nodes' own, if a copy helps.
-func (r rescue) verdict(a *cli.App) string {
+func (r rescue) verdict(a *cli.App) remedy.Remedy {
 	asOf := "as of " + health.Moment(r.best.AsOf, r.now)
 	if r.whole() {
-		return "every byte would survive, but only in the off-site copy, " + asOf + "; " + r.next(a)
+		return remedy.Stepf("every byte would survive, but only in the off-site copy, %s; %v", asOf, r.next(a))
 	}
-	return "not safe: the off-site copy would survive, " + asOf + ", and what was stored since then would be lost; next: holdfast offsite run"
+	return remedy.Stepf("not safe: the off-site copy would survive, %s, and what was stored since then would be lost; next: %v", asOf, remedy.Command{"offsite", "run"})
 }
 
 // next has no friend's name as an argument, since an empty machine does not know it.
-func (r rescue) next(a *cli.App) string {
+func (r rescue) next(a *cli.App) remedy.Remedy {
 	address := shell.Quote(r.best.Address)
 	if r.best.Name != "" {
 		address = a.OutWords(address, "ADDRESS; the kit has that address of "+r.best.Name)
 	}
-	return "it comes back with: holdfast recover --phrase-file KIT --offsite " + address
+	return remedy.Stepf("it comes back with: %v", remedy.Command{"recover", "--phrase-file", "KIT", "--offsite", address})
 }

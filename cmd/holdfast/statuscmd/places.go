@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/placement/holdings"
 	"holdfast/vault/status"
 )
@@ -68,9 +69,9 @@ func printSpread(a *cli.App, st status.Status) {
 }
 
 // againstLoss returns the advice for a vault with a store, or else the usual one.
-func againstLoss(st status.Status, copies []holdings.Copy, usual string) string {
+func againstLoss(st status.Status, copies []holdings.Copy, usual string) remedy.Remedy {
 	if st.Places == nil {
-		return usual
+		return remedy.Remedy{Text: usual}
 	}
 	return health.HintToSurvive(copies)
 }

@@ -200,7 +200,8 @@ func (r *repairing) obstacle(ctx context.Context) error {
 		next = remedy.Plan{{Kind: health.RepairNow, Text: "restart the gateway, or wait ten minutes; then", Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait && len(r.outdated) > 0:
 		why = "the older program of " + r.app.ErrTerms(prose.Some(r.outdated), "the store") + " repairs only after hours"
-		next = remedy.Plan{{Kind: health.RepairNow, Text: r.app.ErrTerms("upgrade those nodes, or wait; then", "restart it with holdfast store stop, or wait; then"), Command: remedy.Command{"repair"}}}
+		next = remedy.Plan{{Kind: health.RepairNow, Text: r.app.ErrTerms("upgrade those nodes, or wait; then", r.app.Sprintf("restart it with %v, or wait; then",
+			remedy.Command{"store", "stop"})), Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait:
 		why = "repair makes no progress"
 		keepsTrying := r.app.ErrTerms("the nodes keep trying, and their logs name each failure", "the store keeps trying, and its log names each failure")

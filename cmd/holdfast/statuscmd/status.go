@@ -20,6 +20,7 @@ import (
 	"holdfast/health/newstext"
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/vault"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/jobs"
@@ -134,21 +135,21 @@ func printStatus(ctx context.Context, a *cli.App, s *vault.Session, v statusView
 func (v statusView) end(exitCode bool) error {
 	switch counted := health.ExitCode.Select(v.concerns); {
 	case v.Status.Report.LostCount > 0:
-		return unreadable(v.Status, "try again when more nodes are up; holdfast check lists what is missing")
+		return unreadable(v.Status, remedy.Stepf("try again when more nodes are up; %v lists what is missing", remedy.Command{"check"}))
 	case !exitCode || len(counted) == 0:
 		return nil
 	default:
 		c := counted[0]
 		if k, ok := v.request(c); ok {
 			c.Subject = fmt.Sprintf("request %.8s (%s) is %s", k.ID(), newstext.Subject(k), k.State)
-			c.Next = newstext.WhoMayVeto(k, v.Charter)
+			c = c.With(newstext.WhoMayVeto(k, v.Charter))
 		}
 		return announce.Attention(c)
 	}
 }
 
 // unreadable is the error for segments that cannot be rebuilt. Waiting is advised only if that can help.
-func unreadable(st status.Status, wait string) error {
+func unreadable(st status.Status, wait remedy.Remedy) error {
 	if st.Gone > 0 {
 		return exit.WithRemedy(errReach, exit.OutOfReach, situation.Store{}.Plan(st.NextForLoss())...)
 	}

@@ -55,7 +55,7 @@ func TestBucketsThatWereNotJudgedAreNotSafe(t *testing.T) {
 		if f.Verdict() != c.want || loss.Survives() || v.end(true) == nil || incomplete(f) == nil || exit.Explain(incomplete(f)).Exit != c.code {
 			t.Errorf("%s: verdict %s, survives %v, ends with %v and %v", name, f.Verdict(), loss.Survives(), v.end(true), incomplete(f))
 		}
-		for _, text := range []string{Headline(f, v.Status, v.Charter, v.Standing), safety(f, v.Status, v.Charter, v.Standing), v.Headline().Subject, afterwards(loss, v.Standing, nil, nil)} {
+		for _, text := range []string{Headline(f, v.Status, v.Charter, v.Standing, health.PlanFor).String(), safety(f, v.Status, v.Charter, v.Standing, health.PlanFor).String(), v.Headline().Subject, afterwards(loss, v.Standing, nil, nil).String()} {
 			if !strings.HasPrefix(text, "not ") || strings.Contains(text, "every byte") || strings.Contains(text, "members answer") {
 				t.Errorf("%s: %s", name, text)
 			}

@@ -5,28 +5,29 @@ import (
 
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/vault/status"
 )
 
 // allDeleted says what is left to do in a vault whose snapshots were all deleted.
-func allDeleted(st status.Status) string {
-	text := "every snapshot was deleted"
+func allDeleted(st status.Status) remedy.Remedy {
+	text := remedy.Stepf("every snapshot was deleted")
 	last := st.Deleted[0]
 	if !st.InTrash() {
-		text += ", and none can be brought back: " + health.WhoDeleted(st.Deleted)
+		text = remedy.Stepf("%v, and none can be brought back: %v", text, health.WhoDeleted(st.Deleted))
 		if !st.AcceptsBackups() {
-			return "not safe: " + text + "; " + health.RefusesBackups(st)
+			return remedy.Stepf("not safe: %v; %s", text, health.RefusesBackups(st))
 		}
-		return "not safe: " + text + "; next: holdfast backup PATH"
+		return remedy.Stepf("not safe: %v; next: %v", text, remedy.Command{"backup", "PATH"})
 	}
 	if last.Unknown {
-		return "not safe: " + text + "; too few members answered to say whether they can be brought back: holdfast release list"
+		return remedy.Stepf("not safe: %v; too few members answered to say whether they can be brought back: %v", text, remedy.Command{"release", "list"})
 	}
-	text = fmt.Sprintf("not safe: %s; until %s this brings back %s: holdfast release undo %.8s",
-		text, typed.FormatTime(last.Until), prose.Plural(last.Snapshots, "snapshot"), last.Request.Hex())
+	text = remedy.Stepf("not safe: %v; until %s this brings back %s: %v",
+		text, typed.FormatTime(last.Until), prose.Plural(last.Snapshots, "snapshot"), remedy.Command{"release", "undo", fmt.Sprintf("%.8s", last.Request.Hex())})
 	if len(st.Deleted) > 1 {
-		text += "; for the others: holdfast release list"
+		text = remedy.Stepf("%v; for the others: %v", text, remedy.Command{"release", "list"})
 	}
 	return text
 }

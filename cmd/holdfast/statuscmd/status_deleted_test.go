@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/health"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -41,7 +42,7 @@ func TestNothingIsStored(t *testing.T) {
 	} {
 		st := status.Status{Asked: now, Deleted: c.deleted, Voters: replica.Voters{Members: 4, Quorum: 3, Able: 4}}
 		standing := poll.Standing{Freshness: c.fresh, Answers: 4, Members: 4}
-		if got := safety(st.Findings(standing), st, ledger.Charter{}, standing); !strings.HasPrefix(got, c.want) {
+		if got := safety(st.Findings(standing), st, ledger.Charter{}, standing, health.PlanFor); !strings.HasPrefix(got.String(), c.want) {
 			t.Errorf("%s\nnot %s", got, c.want)
 		}
 		if fields := proofFieldsOf(st, standing); fields.Safe != c.safe {

@@ -3,7 +3,6 @@ package statuscmd
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/announce"
@@ -14,26 +13,27 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
+	"holdfast/vault/status"
 )
 
 // printLong is the form for a pipe, and for --verbose.
 func printLong(a *cli.App, v statusView, verbose bool) {
 	standing, st := v.Standing, v.Status
 	findings := st.Findings(standing)
-	first, last := Headline(findings, st, v.Charter, standing), safety(findings, st, v.Charter, standing)
-	first = forThisVault(v.Facts, first)
+	first, last := firstLine(v.Facts), safety(findings, st, v.Charter, standing, forOperators(v.Facts))
 	details := verbose || !v.Store.Alone // of operators and shards
-	a.PrintSentence(first)
+	a.PrintSentence(a.Sprintf("%v", first))
 	if v.ShowsMargin() {
 		a.PrintSentence("margin: " + v.Margin.String())
 	}
 	printCopies(a, v.Copies, v.Now)
 	printRelayCost(a, st)
 	for _, c := range v.concerns {
-		if line := v.longLine(c); line != "" {
-			a.PrintSentence(line)
+		if line := v.longLine(c); !line.IsZero() {
+			a.PrintSentence(a.Sprintf("%v", line))
 		}
 	}
 	announce.PrintQuietJobs(a, v.Jobs)
@@ -64,31 +64,33 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 		return
 	}
 	PrintHolders(a, st)
-	if last != first {
-		a.PrintHint("%s", forOperators(v.Facts, last))
+	if last.String() != first.String() {
+		a.Printf("%v\n", last)
 	}
 }
 
-// forThisVault fits the next step of a first line to this machine's store, or to a closed network.
-func forThisVault(f health.Facts, line string) string {
+// firstLine is the headline with the next step for this machine's store, or for a closed network.
+func firstLine(f health.Facts) remedy.Remedy {
 	c := f.Headline()
 	if f.Store.Alone && c.Next != "" {
-		return c.Subject + "; next: " + c.Next
+		return c.Sentence()
 	}
-	if general := health.StepText(f.Status.Next(f.Standing)); c.Next != "" && strings.HasSuffix(line, general) {
-		return strings.TrimSuffix(line, general) + c.Next
-	}
-	return line
+	return Headline(f.Status.Findings(f.Standing), f.Status, f.Charter, f.Standing, func(step status.Step) remedy.Plan {
+		if c.Next != "" && step.Kind == f.Status.Next(f.Standing).Kind {
+			return c.Plan()
+		}
+		return health.PlanFor(step)
+	})
 }
 
-// forOperators fits the next step of a line to what the operators do, and to what the owner has requested.
-func forOperators(f health.Facts, line string) string {
-	step := f.Status.Next(f.Standing)
-	differs := f.PlanForEnds(step) != nil || f.Closed || f.Charter.Follows()
-	if start, ends := strings.CutSuffix(line, health.StepText(step)); ends && differs {
-		return start + f.StepText(step)
+// forOperators fits a step to what the operators do, and to what the owner has requested.
+func forOperators(f health.Facts) planner {
+	return func(step status.Step) remedy.Plan {
+		if f.PlanForEnds(step) != nil || f.Closed || f.Charter.Follows() {
+			return f.PlanFor(step)
+		}
+		return health.PlanFor(step)
 	}
-	return line
 }
 
 func printSilent(a *cli.App, standing poll.Standing) {
@@ -105,28 +107,28 @@ func printSilent(a *cli.App, standing poll.Standing) {
 
 // longLine words a concern as scripts know it. It is empty if the long form has the concern in its details: the
 // first line, the tables, the warnings or the news.
-func (v statusView) longLine(c concern.Concern) string {
+func (v statusView) longLine(c concern.Concern) remedy.Remedy {
 	if k, ok := v.request(c); ok {
 		why := prose.Mark(k.Why != "", " ("+k.Why+")")
-		return "ATTENTION: " + newstext.Asked(k, v.Charter) + why + "; " + newstext.WhoMayVeto(k, v.Charter)
+		return remedy.Stepf("ATTENTION: %s%s; %v", newstext.Asked(k, v.Charter), why, newstext.WhoMayVeto(k, v.Charter))
 	}
 	if isEvent(c) || slices.Contains(health.VerdictKinds(), c.Kind) {
-		return ""
+		return remedy.Remedy{}
 	}
 	switch c.Kind {
 	case health.Blind, health.SourceOverdue, health.SourceEmpty, health.OperatorAway, health.OperatorTrouble, health.HistoryWithheld,
 		health.VotedTwice, health.SignedTwice, health.WeakRelays, health.KeysUnconfirmed, health.GuardiansUntold, health.NarrowSpread,
 		health.UnreadEvents:
-		return ""
+		return remedy.Remedy{}
 	case health.DrillFailed, health.DrillOverdue, health.JobUnknown, health.RunsOut, health.OperatorLeaving:
-		return "ATTENTION: " + c.Subject + "; " + c.Next
+		return remedy.Stepf("ATTENTION: %s; %v", c.Subject, c.Plan())
 	case health.ChangeDue:
-		return "network: a change is due, and can wait until the kit is at hand: " + v.DueText() + "; then: " + c.Next
+		return remedy.Stepf("network: a change is due, and can wait until the kit is at hand: %s; then: %v", v.DueText(), c.Plan())
 	}
 	if !c.NeedsPerson() {
-		return "note: " + c.String()
+		return remedy.Stepf("note: %v", c.Sentence())
 	}
-	return "ATTENTION: " + c.String()
+	return remedy.Stepf("ATTENTION: %v", c.Sentence())
 }
 
 // deletion says what it takes to delete early, and who can say no.

@@ -83,8 +83,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []messages
 // concernsFor returns the concerns with the flags that their commands need here; never nil.
 func (v statusView) concernsFor(a *cli.App) []concern.Concern {
 	return listOf(v.concerns, func(c concern.Concern) concern.Concern {
-		c.Next = a.Hints.Complete(c.Next)
-		return c
+		return c.Each(a.Hints.Complete)
 	})
 }
 

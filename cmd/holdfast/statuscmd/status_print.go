@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/deletion/requests"
@@ -123,7 +124,7 @@ const mostDrills = 3
 
 func printDrills(a *cli.App, s drillbook.Standing, verbose bool) {
 	if len(s.Entries) == 0 {
-		a.PrintHint("drills: none yet; holdfast drill proves that the backups can be restored")
+		a.Printf("drills: none yet; %v proves that the backups can be restored\n", remedy.Command{"drill"})
 	}
 	quiet := s.Entries[len(s.Alarms()):]
 	for i, e := range quiet {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/health"
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/poll"
@@ -34,13 +35,13 @@ func TestOutlook(t *testing.T) {
 	for name, c := range map[string]struct {
 		got, want string
 	}{
-		"a quorum is missing":       {outlook(away(a), ch, poll.Standing{Answers: 2}), "nothing is repaired or backed up before 3 of the 4 members answer"},
-		"nobody can take it":        {outlook(away(a), ch, poll.Standing{Answers: 3}), "admits no other operator to take what " + a.Short() + " held"},
-		"one node of two":           {outlook(away(a, a), spare, poll.Standing{Answers: 3}), "rebuild shards"},
-		"somebody can":              {outlook(away(a), spare, poll.Standing{Answers: 3}), "rebuild shards"},
-		"for one, and not for both": {outlook(away(a, b), spare, poll.Standing{Answers: 3}), "held; next: bring back"},
-		"he is replaced already":    {outlook(away(former), ch, poll.Standing{Answers: 4}), "rebuild shards"},
-		"the holder itself can":     {outlook(status.Status{Holders: []status.HolderStatus{{Operator: a, Missing: 1}}}, ch, poll.Standing{Answers: 4}), "rebuild shards"},
+		"a quorum is missing":       {outlook(away(a), ch, poll.Standing{Answers: 2}, health.PlanFor).String(), "nothing is repaired or backed up before 3 of the 4 members answer"},
+		"nobody can take it":        {outlook(away(a), ch, poll.Standing{Answers: 3}, health.PlanFor).String(), "admits no other operator to take what " + a.Short() + " held"},
+		"one node of two":           {outlook(away(a, a), spare, poll.Standing{Answers: 3}, health.PlanFor).String(), "rebuild shards"},
+		"somebody can":              {outlook(away(a), spare, poll.Standing{Answers: 3}, health.PlanFor).String(), "rebuild shards"},
+		"for one, and not for both": {outlook(away(a, b), spare, poll.Standing{Answers: 3}, health.PlanFor).String(), "held; next: bring back"},
+		"he is replaced already":    {outlook(away(former), ch, poll.Standing{Answers: 4}, health.PlanFor).String(), "rebuild shards"},
+		"the holder itself can":     {outlook(status.Status{Holders: []status.HolderStatus{{Operator: a, Missing: 1}}}, ch, poll.Standing{Answers: 4}, health.PlanFor).String(), "rebuild shards"},
 	} {
 		if !strings.Contains(c.got, c.want) {
 			t.Errorf("%s: %q", name, c.got)

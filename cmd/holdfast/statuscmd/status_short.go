@@ -13,6 +13,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
@@ -26,10 +27,11 @@ const shortLines = 8
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.
 func printShort(a *cli.App, v statusView) {
 	width := cmp.Or(a.Width(), cli.DefaultWidth)
-	fold := func(text, hang string) []string { return prose.Fold(visible.Text(a.Hints.Complete(text)), hang, width) }
+	fold := func(text, hang string) []string { return prose.Fold(visible.Text(text), hang, width) }
 	named := map[string]bool{} // the steps so far
 	lay := func(label string, c concern.Concern) []string {
 		lines := fold(label+c.Subject, "  ")
+		c = c.Each(a.Hints.Complete)
 		if len(c.Next) > width && named[c.Next] {
 			c.Next = "as above"
 		}
@@ -44,23 +46,23 @@ func printShort(a *cli.App, v statusView) {
 	if !v.Verdict().Safe() {
 		alarms = lay("", verdict)
 	}
-	for _, line := range v.consequences() {
+	for _, line := range v.consequences(a) {
 		alarms = append(alarms, fold("  "+line, "    ")...)
 	}
-	for _, line := range v.placeLines(verdict) {
+	for _, line := range v.placeLines(a, verdict) {
 		calm = append(calm, fold(line, "  ")...)
 	}
 	for _, c := range v.concerns {
 		switch {
-		case c == verdict, c.Kind == health.OperatorAway, v.FollowsFromVerdict(c): // all are above
+		case c.Equal(verdict), c.Kind == health.OperatorAway, v.FollowsFromVerdict(c): // all are above
 		case c.Kind == health.KitLacksPlace && v.KitHere: // printing the kit mends both
 		case c.NeedsPerson():
 			alarms = append(alarms, lay("ATTENTION: ", plain(v.WithNames(v.WithoutStaleAdvice(c))))...)
 		case c.Kind == health.KitHere && len(v.NotOnPaper) > 0:
 			c.Subject = "the newest kit may be only here"
-			calm = append(calm, fold(noteLine(c), "  ")...)
+			calm = append(calm, fold(noteLine(a, c), "  ")...)
 		default:
-			calm = append(calm, fold(noteLine(plain(v.WithNames(v.asListed(c)))), "  ")...)
+			calm = append(calm, fold(noteLine(a, plain(v.WithNames(v.asListed(c)))), "  ")...)
 		}
 	}
 	if v.Verdict().Safe() {
@@ -69,7 +71,7 @@ func printShort(a *cli.App, v statusView) {
 	if v.ShowsMargin() && !health.Has(v.concerns, health.MarginLow) {
 		calm = append(calm, fold("margin:    "+v.Margin.String(), strings.Repeat(" ", 11))...)
 	}
-	rows := v.summary(a.Hints)
+	rows := v.summary(a)
 	shown := max(shortLines-1-len(calm), min(len(v.Sources), 1)) // no note hides the time of the last backup
 	for _, row := range rows[:min(len(rows), shown)] {
 		calm = append(calm, strings.TrimRight(prose.Fit(row, width), " "))
@@ -86,11 +88,11 @@ func printShort(a *cli.App, v statusView) {
 	for _, line := range calm {
 		a.Printf("%s\n", line)
 	}
-	a.PrintHint("more: " + health.HintVerbose)
+	a.Printf("more: %v\n", health.HintVerbose())
 }
 
 // placeLines tell of the first off-site copy, and of the holders that refuse or do not answer.
-func (v statusView) placeLines(verdict concern.Concern) (lines []string) {
+func (v statusView) placeLines(a *cli.App, verdict concern.Concern) (lines []string) {
 	if len(v.Copies) > 0 {
 		c := v.Copies[0]
 		lines = append(lines, "off-site: "+prose.Mark(c.Name != "", "the copy at "+c.Name+" ")+health.CopyText(c, v.Now))
@@ -101,7 +103,7 @@ func (v statusView) placeLines(verdict concern.Concern) (lines []string) {
 		for _, seat := range refused {
 			names = append(names, seat.Name)
 		}
-		lines = append(lines, "the store cannot use "+foldersOf(v.Store, names...)+" now; for the reason: "+health.HintVerbose)
+		lines = append(lines, a.Sprintf("the store cannot use %s now; for the reason: %v", foldersOf(v.Store, names...), health.HintVerbose()))
 	} else if len(refused) > 0 {
 		lines = append(lines, refused.String())
 	}
@@ -114,7 +116,7 @@ func (v statusView) placeLines(verdict concern.Concern) (lines []string) {
 }
 
 // consequences words the concerns that follow from the verdict's cause, as lines below it.
-func (v statusView) consequences() (lines []string) {
+func (v statusView) consequences(a *cli.App) (lines []string) {
 	for _, c := range v.concerns {
 		if !v.FollowsFromVerdict(c) {
 			continue
@@ -122,9 +124,9 @@ func (v statusView) consequences() (lines []string) {
 		switch c.Kind {
 		case health.DiskLow, health.OperatorTrouble: // the verdict and the rows of space name the disks
 		case health.JobFailed:
-			lines = append(lines, "job "+c.Key+" has failed for this reason; once there is room: "+c.Next)
+			lines = append(lines, "job "+c.Key+" has failed for this reason; once there is room: "+a.Sprintf("%v", c.Plan()))
 		default:
-			lines = append(lines, c.String())
+			lines = append(lines, a.Sprintf("%v", c.Sentence()))
 		}
 	}
 	return lines
@@ -141,35 +143,42 @@ func (v statusView) asListed(c concern.Concern) concern.Concern {
 // plain puts a concern about a request into a beginner's words.
 func plain(c concern.Concern) concern.Concern {
 	if isEvent(c) {
-		c.Subject, c.Next = announce.Plain(c.Subject), announce.Plain(c.Next)
+		c.Subject = announce.Plain(c.Subject)
+		c = c.Each(func(line remedy.Command) remedy.Command {
+			if slices.Equal(line[:min(len(line), 2)], remedy.Command{"release", "undo"}) {
+				return line.Replace("release", "trash")
+			}
+			return line
+		})
 	}
 	return c
 }
 
 // noteLine puts a note and its next step on one line.
-func noteLine(c concern.Concern) string {
+func noteLine(a *cli.App, c concern.Concern) string {
 	if c.Kind == health.WeakRelays { // --verbose names the operators
 		c.Subject = health.RelaysAreWeak
 	}
+	next := remedy.Stepf("%v", c.Plan())
 	if c.Brief != "" {
-		c.Subject, c.Next = c.Brief, health.HintVerbose
+		c.Subject, next = c.Brief, health.HintVerbose().Step()
 	}
 	if c.Kind == health.SoleEntrance {
-		c.Subject, c.Next = "the only open node may change its address", "holdfast node hostname NAME"
+		c.Subject, next = "the only open node may change its address", remedy.Command{"node", "hostname", "NAME"}.Step()
 	}
-	if strings.HasPrefix(c.Next, "holdfast ") {
-		return "note: " + c.Subject + ": " + c.Next
+	if next.BeginsWithCommand() {
+		return a.Sprintf("note: %s: %v", c.Subject, next)
 	}
-	return "note: " + c.Subject + "; " + c.Next
+	return a.Sprintf("note: %s; %v", c.Subject, next)
 }
 
 // summary returns rows that ask nothing of a person, the most useful first.
-func (v statusView) summary(hints *cli.HintFlags) (rows []string) {
+func (v statusView) summary(a *cli.App) (rows []string) {
 	for _, row := range [][2]string{
 		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.Status.Buckets)},
 		longPastRow(v.LongPast),
 		{"guardians", v.guardianSummary()}, {"room", v.roomSummary()}, {"operators", v.operatorSummary()},
-		{"stored", placesSummary(v.Status.Places)}, {"schedule", v.jobSummary()}, {"drill", hints.Complete(v.drillSummary())},
+		{"stored", placesSummary(v.Status.Places)}, {"schedule", v.jobSummary()}, {"drill", a.Sprintf("%v", v.drillSummary())},
 	} {
 		if row[1] != "" {
 			rows = append(rows, fmt.Sprintf("%-10s %s", row[0]+":", row[1]))
@@ -229,14 +238,14 @@ func (v statusView) jobSummary() string {
 }
 
 // drillSummary tells of the newest drill that is no alarm.
-func (v statusView) drillSummary() string {
+func (v statusView) drillSummary() remedy.Remedy {
 	for _, e := range v.Drills.Entries[len(v.Drills.Alarms()):] {
 		if e.Result == ledger.DrillPassed {
-			return "files were last restored as a test " + prose.Age(ledger.Time(e.Time), v.Drills.Now) + " ago"
+			return remedy.Stepf("files were last restored as a test %s ago", prose.Age(ledger.Time(e.Time), v.Drills.Now))
 		}
 	}
 	if len(v.Drills.Entries) == 0 {
-		return "none yet; to test that files can be restored: holdfast drill"
+		return remedy.Stepf("none yet; to test that files can be restored: %v", remedy.Command{"drill"})
 	}
-	return "no test of restoring yet; to run one now: holdfast drill"
+	return remedy.Stepf("no test of restoring yet; to run one now: %v", remedy.Command{"drill"})
 }

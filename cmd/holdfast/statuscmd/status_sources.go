@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"
 )
@@ -35,7 +36,7 @@ func printSources(a *cli.App, all []catalog.Source, now time.Time, verbose bool)
 		a.Printf("%s\n", line)
 	}
 	if more := len(all) - len(listed); more > 0 {
-		a.PrintHint("and %d more sources: holdfast status --verbose", more)
+		a.Printf("and %d more sources: %v\n", more, remedy.Command{"status", "--verbose"})
 	}
 }
 

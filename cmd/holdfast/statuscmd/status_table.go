@@ -7,6 +7,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/vault/status"
 )
@@ -36,7 +37,7 @@ func printTable(a *cli.App, st status.Status, verbose bool) {
 			zoneWidth, visible.Name(h.Zone), h.Shards, fmt.Sprintf("%d/%d", h.Proved, h.Asked), since(h, st))
 	}
 	if more := len(st.Holders) - len(holders); more > 0 {
-		a.PrintHint("and %s more: holdfast status --verbose", prose.Plural(more, "holder"))
+		a.Printf("and %s more: %v\n", prose.Plural(more, "holder"), remedy.Command{"status", "--verbose"})
 	}
 }
 

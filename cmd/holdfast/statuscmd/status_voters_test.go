@@ -19,7 +19,7 @@ func TestSmallerMarginOfOlderData(t *testing.T) {
 	ch := ledger.Charter{Members: make([]ledger.Member, 8)}
 	for withstands, want := range map[int]string{1: "any 1 more operator may be lost, not 2 as for new data", 2: "any 2 more operators may be lost; "} {
 		f := status.Findings{Segments: 1, Shards: 8, Margin: status.SafeMargin(ch, withstands), Freshness: ledger.FreshProven, Accepts: true}
-		if got := Headline(f, status.Status{Withstands: withstands}, ch, poll.Standing{}); !strings.Contains(got, want) {
+		if got := Headline(f, status.Status{Withstands: withstands}, ch, poll.Standing{}, health.PlanFor); !strings.Contains(got.String(), want) {
 			t.Errorf("%d may be lost: %s", withstands, got)
 		}
 	}
@@ -40,7 +40,7 @@ func TestNoBackupIsNotSafe(t *testing.T) {
 	} {
 		st := whole
 		st.Voters = lost(n)
-		if got := safety(st.Findings(standing), st, ledger.Charter{}, standing); !strings.HasPrefix(got, want.begin) {
+		if got := safety(st.Findings(standing), st, ledger.Charter{}, standing, health.PlanFor); !strings.HasPrefix(got.String(), want.begin) {
 			t.Errorf("%d lost: %s", n, got)
 		}
 		if got := health.UntilStuck(st.Voters); !strings.HasPrefix(got, want.warning) {

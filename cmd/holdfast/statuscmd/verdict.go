@@ -7,33 +7,34 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault/status"
 )
 
 // Headline answers in one sentence whether the vault is safe, and what is next.
-func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
+func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing, plan planner) remedy.Remedy {
 	zones := health.SitesClause(st.Sites)
 	switch f.Verdict() {
 	case status.VerdictSafe:
-		return health.SafeLabel(st) + fmt.Sprintf("every byte is there; %s%s; %s", health.Margin(st), olderMargin(f, ch)+zones, provedSince(st))
+		return remedy.Stepf("%severy byte is there; %s%v%s; %s", health.SafeLabel(st), health.Margin(st), olderMargin(f, ch), zones, provedSince(st))
 	case status.VerdictReduced:
-		return health.SafeLabel(st) + fmt.Sprintf("every byte can be read; %s; %d of %s are missing; %s; next: %s",
-			health.Margin(st)+zones, f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
+		return remedy.Stepf("%severy byte can be read; %s; %d of %s are missing; %s; next: %v",
+			health.SafeLabel(st), health.Margin(st)+zones, f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), plan(st.NextForShards(ch, standing)))
 	case status.VerdictEmpty, status.VerdictDeleted:
-		return safety(f, st, ch, standing)
+		return safety(f, st, ch, standing, plan)
 	case status.VerdictUnknown:
-		return "not known to be safe: " + whyUnknown(f, st, standing) + "; next: " + health.StepText(st.NextForDoubt(f, standing))
+		return remedy.Stepf("not known to be safe: %s; next: %v", whyUnknown(f, st, standing), plan(st.NextForDoubt(f, standing)))
 	case status.VerdictNoBackups:
-		return "not safe: " + health.RefusesBackups(st) + zones + "; next: " + health.StepText(st.NextForBackups(standing))
+		return remedy.Stepf("not safe: %s%s; next: %v", health.RefusesBackups(st), zones, plan(st.NextForBackups(standing)))
 	case status.VerdictWrong:
-		return "not safe: some stored data is damaged, or cannot be opened; next: check the items listed below"
+		return remedy.Stepf("not safe: some stored data is damaged, or cannot be opened; next: check the items listed below")
 	case status.VerdictLost:
-		return fmt.Sprintf("not safe: %d of %s cannot be read now%s; next: %s", f.Lost, prose.Plural(f.Segments, "segment"),
-			prose.Mark(len(st.Rescue.From) > 0, "; "+health.InCopy(st)), nextForShards(st, ch, standing))
+		return remedy.Stepf("not safe: %d of %s cannot be read now%s; next: %v",
+			f.Lost, prose.Plural(f.Segments, "segment"), prose.Mark(len(st.Rescue.From) > 0, "; "+health.InCopy(st)), plan(st.NextForShards(ch, standing)))
 	case status.VerdictDoubtful:
-		return fmt.Sprintf("not safe: whether %s can be read is in doubt; next: holdfast check --read-data", prose.Plural(f.Doubtful, "segment"))
+		return remedy.Stepf("not safe: whether %s can be read is in doubt; next: %v", prose.Plural(f.Doubtful, "segment"), remedy.Command{"check", "--read-data"})
 	}
 	read := everyByte(st) + " can be read"
 	if st.Places != nil && len(st.Places.Exposed) > 0 {
@@ -41,7 +42,7 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	} else if !f.Accepts {
 		read += ", but no backup is possible"
 	}
-	return fmt.Sprintf("not safe: %d of %s are not proved; %s; next: %s", f.Missing, prose.Plural(int(f.Shards), "shard"), read+zones, nextForShards(st, ch, standing))
+	return remedy.Stepf("not safe: %d of %s are not proved; %s; next: %v", f.Missing, prose.Plural(int(f.Shards), "shard"), read+zones, plan(st.NextForShards(ch, standing)))
 }
 
 // whyUnknown words the doubt behind the verdict unknown.
@@ -63,11 +64,11 @@ func everyByte(st status.Status) string {
 }
 
 // olderMargin tells of whole data that has less than today's margin. No repair changes that, so it is no alarm.
-func olderMargin(f status.Findings, ch ledger.Charter) string {
+func olderMargin(f status.Findings, ch ledger.Charter) remedy.Remedy {
 	if f.Margin {
-		return ""
+		return remedy.Remedy{}
 	}
-	return fmt.Sprintf(", not %d as for new data: older data is not spread when operators join, but %s spreads it", ch.Away(), health.HintMove)
+	return remedy.Stepf(", not %d as for new data: older data is not spread when operators join, but %v spreads it", ch.Away(), health.HintMove())
 }
 
 // provedSince says how old the proof is that a verdict rests on.
@@ -81,12 +82,8 @@ func provedSince(st status.Status) string {
 	return "proved by samples only, just now"
 }
 
-func nextForShards(st status.Status, ch ledger.Charter, standing poll.Standing) string {
-	return health.StepText(st.NextForShards(ch, standing))
-}
-
 // safety says what the headline rests on.
-func safety(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
+func safety(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing, plan planner) remedy.Remedy {
 	r := st.Report
 	if len(st.Deleted) > 0 {
 		return allDeleted(st)
@@ -94,51 +91,66 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 	switch f.Verdict() {
 	case status.VerdictSafe:
 		if st.Places != nil {
-			return "all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now); " + health.Margin(st)
+			return remedy.Stepf("all %s are there (asked just now); %s", prose.Plural(int(r.Shards), "shard"), health.Margin(st))
 		}
-		return prose.Mark(health.IsCalledSafe(st), "every byte is safe: ") + "all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now); any " + prose.Plural(st.Withstands, "operator") + " may be lost"
+		return remedy.Stepf("%sall %s are there (asked just now); any %s may be lost",
+			prose.Mark(health.IsCalledSafe(st), "every byte is safe: "), prose.Plural(int(r.Shards), "shard"), prose.Plural(st.Withstands, "operator"))
 	case status.VerdictEmpty:
-		return "nothing is stored yet; next: holdfast backup PATH"
+		return remedy.Stepf("nothing is stored yet; next: %v", remedy.Command{"backup", "PATH"})
 	case status.VerdictUnknown:
 		if len(standing.Older) > 0 || len(standing.Refused) > 0 || health.DoubtsBuckets(f) {
-			return "not known to be safe: " + whyUnknown(f, st, standing)
+			return remedy.Stepf("not known to be safe: %s", whyUnknown(f, st, standing))
 		}
 		if r.Segments == 0 {
-			return "this machine knows of no snapshot, but only " + prose.Plural(standing.Answers, "member") + " answered: there may be some; look again when more are up"
+			return remedy.Stepf("this machine knows of no snapshot, but only %s answered: there may be some; look again when more are up", prose.Plural(standing.Answers, "member"))
 		}
-		return "all " + prose.Plural(int(r.Shards), "shard") + " that this machine knows of are there, but only " + prose.Plural(standing.Answers, "member") +
-			" answered: newer snapshots may exist, and nothing is known of these"
+		return remedy.Stepf("all %s that this machine knows of are there, but only %s answered: newer snapshots may exist, and nothing is known of these",
+			prose.Plural(int(r.Shards), "shard"), prose.Plural(standing.Answers, "member"))
 	case status.VerdictNoBackups:
 		if r.Segments == 0 {
-			return "not safe: " + health.RefusesBackups(st) + "; nothing is stored yet"
+			return remedy.Stepf("not safe: %s; nothing is stored yet", health.RefusesBackups(st))
 		}
-		return "not safe: " + health.RefusesBackups(st) + "; the stored data is intact: all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now)"
+		return remedy.Stepf("not safe: %s; the stored data is intact: all %s are there (asked just now)", health.RefusesBackups(st), prose.Plural(int(r.Shards), "shard"))
 	case status.VerdictLost:
-		return "not safe: " + prose.Plural(f.Lost, "segment") + " cannot be rebuilt from the nodes that answer now"
+		return remedy.Stepf("not safe: %s cannot be rebuilt from the nodes that answer now", prose.Plural(f.Lost, "segment"))
 	case status.VerdictDoubtful:
-		return "not safe: " + prose.Plural(f.Doubtful, "segment") + " can be rebuilt only if holders that have failed samples have the rest of what they list"
+		return remedy.Stepf("not safe: %s can be rebuilt only if holders that have failed samples have the rest of what they list", prose.Plural(f.Doubtful, "segment"))
 	case status.VerdictWrong:
-		return "not safe: some stored data failed verification, or cannot be opened"
+		return remedy.Stepf("not safe: some stored data failed verification, or cannot be opened")
 	}
 	if st.Whole() && st.Buckets != nil {
-		return "not safe: all " + prose.Plural(int(r.Shards), "shard") + " are there, but the newest writes to the buckets are on too few operators"
+		return remedy.Stepf("not safe: all %s are there, but the newest writes to the buckets are on too few operators", prose.Plural(int(r.Shards), "shard"))
 	}
-	return fmt.Sprintf("%s can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
-		everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st), outlook(st, ch, standing))
+	return remedy.Stepf("%s can be read, but shards are missing: the worst segment has %s and needs %d; %s; %v",
+		everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st), outlook(st, ch, standing, plan))
 }
 
 // outlook says what becomes of missing shards: members rebuild them if a quorum is up, and
 // if there are n operators with room to hold them.
-func outlook(st status.Status, ch ledger.Charter, standing poll.Standing) string {
+func outlook(st status.Status, ch ledger.Charter, standing poll.Standing, plan planner) remedy.Remedy {
 	switch step := st.NextForShards(ch, standing); {
 	case standing.Answers < ch.Quorum() && len(standing.Refused) > 0:
-		return "nothing is repaired or backed up while only " + standing.Refusals()
+		return remedy.Stepf("nothing is repaired or backed up while only %s", standing.Refusals())
 	case standing.Answers < ch.Quorum():
-		return fmt.Sprintf("nothing is repaired or backed up before %d of the %d members answer", ch.Quorum(), len(ch.Members))
+		return remedy.Stepf("nothing is repaired or backed up before %d of the %d members answer", ch.Quorum(), len(ch.Members))
 	case step.Kind == status.StepReplace && !step.Irreplaceable && len(step.Folders) == 0:
-		return "the vault admits no other operator to take what " + strings.Join(step.Names, ", ") + " held; next: " + health.StepText(step)
+		return remedy.Stepf("the vault admits no other operator to take what %s held; next: %v", strings.Join(step.Names, ", "), plan(step))
 	case step.Kind != status.StepWait:
-		return "next: " + health.StepText(step)
+		return remedy.Stepf("next: %v", plan(step))
 	}
-	return "the members rebuild shards that stay missing; check again: holdfast status"
+	return remedy.Stepf("the members rebuild shards that stay missing; check again: %v", remedy.Command{"status"})
+}
+
+// planner chooses the remedies for a step.
+type planner = func(status.Step) remedy.Plan
+
+// verdictLabel is how a headline begins.
+func verdictLabel(f status.Findings, st status.Status) string {
+	switch f.Verdict() {
+	case status.VerdictSafe, status.VerdictReduced:
+		return health.SafeLabel(st)
+	case status.VerdictUnknown:
+		return "not known to be safe: "
+	}
+	return "not safe: "
 }

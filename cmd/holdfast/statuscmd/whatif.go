@@ -14,6 +14,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
@@ -92,12 +93,12 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 		return notSafe(f)
 	case offsite.whole():
 	case offsite.helps:
-		return exit.WithHint(errWouldBeLost, exit.OutOfReach, "holdfast offsite run copies what is new; writes to buckets follow their next commit")
+		return exit.WithRemedy(errWouldBeLost, exit.OutOfReach, remedy.Stepf("%v copies what is new; writes to buckets follow their next commit", remedy.Command{"offsite", "run"}))
 	case f.Verdict() == status.VerdictCutOff:
 		return exit.WithHint(errWouldBeCutOff, exit.OutOfReach, hintAnotherRelay)
 	case loss.Harms():
-		return exit.WithHint(errWouldBeLost, exit.OutOfReach,
-			againstLoss(loss.After, copies, "spread new backups over more operators or sites")+"; the losses above occur only if all of these fail at once")
+		return exit.WithRemedy(errWouldBeLost, exit.OutOfReach,
+			remedy.Stepf("%v; the losses above occur only if all of these fail at once", againstLoss(loss.After, copies, "spread new backups over more operators or sites")))
 	}
 	return incomplete(f)
 }
@@ -146,12 +147,12 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		return
 	}
 	if offsite.helps {
-		a.PrintSentence(offsite.verdict(a))
+		a.PrintSentence(a.Sprintf("%v", offsite.verdict(a)))
 		printCopies(a, offsite.copies, offsite.now)
 		a.Printf("without %s, the %s would lose %s\n", strings.Join(names, ", "), a.OutTerms("nodes", "store"), whatIsLost(loss))
 		return
 	}
-	a.PrintSentence(afterwards(loss, standing, offsite.copies, a.OutTerms))
+	a.PrintSentence(a.Sprintf("%v", afterwards(loss, standing, offsite.copies, a.OutTerms)))
 	printCopies(a, offsite.copies, offsite.now)
 	if st.CopiesUnseen && f.Verdict() == status.VerdictLost {
 		a.PrintSentence("off-site: copies that other machines keep are not counted; run the same command there")
@@ -203,7 +204,7 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 	}
 	switch {
 	case len(st.Deleted) > 0:
-		a.PrintHint("every snapshot was deleted; whether they can be brought back: holdfast status")
+		a.Printf("every snapshot was deleted; whether they can be brought back: %v\n", remedy.Command{"status"})
 	case r.Segments == 0 && standing.Freshness == ledger.FreshUnknown:
 		a.Printf("%s\n", a.NewestFound(standing))
 	case r.Segments == 0:
@@ -239,7 +240,7 @@ func whatIsLost(loss status.Loss) string {
 }
 
 // afterwards answers in one sentence what a loss would do, and what is next.
-func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy, choice prose.Terms) string {
+func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy, choice prose.Terms) remedy.Remedy {
 	st := loss.After
 	backups := "backups would go on"
 	if st.Voters.Accept() && !st.Room.Enough() {
@@ -257,26 +258,26 @@ func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy
 	f := st.Findings(standing)
 	switch health.FateOf(loss, f) {
 	case health.FateSnapshotsLost, health.FateObjectsLost:
-		return "not safe: " + whatIsLost(loss) + " would be lost; next: " + againstLoss(st, copies, "spread new backups over more operators")
+		return remedy.Stepf("not safe: %s would be lost; next: %v", whatIsLost(loss), againstLoss(st, copies, "spread new backups over more operators"))
 	case health.FateUnusable:
 		c, _ := health.OfBuckets(st.Buckets)
-		return "not safe: " + c.String()
+		return remedy.Stepf("not safe: %s", c.String())
 	case health.FateCutOff:
-		return "not safe: no data would be lost, but some would be out of reach until its nodes find another relay; " + backups
+		return remedy.Stepf("not safe: no data would be lost, but some would be out of reach until its nodes find another relay; %s", backups)
 	case health.FateDoubtful:
-		return "not safe: some data might be lost; next: holdfast check --read-data"
+		return remedy.Stepf("not safe: some data might be lost; next: %v", remedy.Command{"check", "--read-data"})
 	case health.FateInTrash:
-		return "not safe: every snapshot is in the trash, which whatif does not examine; next: holdfast status"
+		return remedy.Stepf("not safe: every snapshot is in the trash, which whatif does not examine; next: %v", remedy.Command{"status"})
 	case health.FateUnsure:
 		if health.DoubtsBuckets(f) {
-			return "not known: " + f.Doubt.Error() + "; everything else would survive; " + backups
+			return remedy.Stepf("not known: %s; everything else would survive; %s", f.Doubt.Error(), backups)
 		}
-		return "not known: newer snapshots may exist; what is known would survive; " + backups
+		return remedy.Stepf("not known: newer snapshots may exist; what is known would survive; %s", backups)
 	case health.FateNothing:
-		return "there is nothing to lose; " + backups
+		return remedy.Stepf("there is nothing to lose; %s", backups)
 	}
 	if st.Places != nil && st.Places.NeedsKitCopy {
-		return "every byte would survive; " + health.KitCondition + "; " + backups
+		return remedy.Stepf("every byte would survive; %s; %s", health.KitCondition, backups)
 	}
-	return "every byte would survive; " + backups
+	return remedy.Stepf("every byte would survive; %s", backups)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/store/seats"
 )
@@ -21,5 +22,5 @@ func (m *machine) sayWhatBackupsNeed() {
 	if len(needed) > 0 {
 		need = "backups now need " + prose.Some(needed) + " plugged in"
 	}
-	m.Say("%s; for a disk that you carry away or swap, use holdfast offsite add instead", need)
+	m.Say("%s; for a disk that you carry away or swap, use %v instead", need, remedy.Command{"offsite", "add"})
 }

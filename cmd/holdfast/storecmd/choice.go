@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/node/ownstore"
 	"holdfast/placement/seating"
@@ -42,14 +43,14 @@ func (m *machine) reviewPromise(ctx context.Context, today, next seating.Choice,
 			weakest = append(weakest, f.Path)
 		}
 	}
-	const cure = "when you have a new disk: holdfast store add DIR"
+	cure := remedy.Stepf("when you have a new disk: %v", remedy.Command{"store", "add", "DIR"})
 	switch disk := prose.Some(weakest); {
 	case next.Promise.DisksMayFail == today.Promise.DisksMayFail:
-		m.Warn("backups will no longer go on without %s; %s", disk, cure)
+		m.Warn("backups will no longer go on without %s; %v", disk, cure)
 	case next.Promise.DisksMayFail == 0:
-		m.Warn("the data will not survive the loss of %s, as it does today; %s", disk, cure)
+		m.Warn("the data will not survive the loss of %s, as it does today; %v", disk, cure)
 	default:
-		m.Warn("the data will survive the loss of one disk, and no longer that of any two; %s", cure)
+		m.Warn("the data will survive the loss of one disk, and no longer that of any two; %v", cure)
 	}
 	return m.agree(ctx, "Go on with less protection?", yes)
 }
@@ -71,7 +72,7 @@ func (m *machine) sayOutcome(today, next seating.Choice) {
 	m.Say("the store has room for about %s of new data%s", prose.FormatSize(next.Room),
 		prose.Mark(today.Room > 0, fmt.Sprintf("; it had %s", prose.FormatSize(today.Room))))
 	if len(m.layout.Active()) == seats.Count { // with seats elsewhere, only status knows
-		m.Say("%s", thisstore.PromiseOf(m.layout, m.ErrTerms))
+		m.Say("%v", thisstore.PromiseOf(m.layout, m.ErrTerms))
 	}
 	for _, f := range m.layout.Folders {
 		if f.VolumeOf == 0 && len(m.layout.In(f)) == 0 {
@@ -87,6 +88,6 @@ func (m *machine) warnOfNoGain(before seating.Store, next seating.Choice) {
 		return
 	}
 	if larger := situation.LargerDisks(m.measure(nil)); larger != nil {
-		m.Warn("this has given no more room; for that, %s", larger)
+		m.Warn("this has given no more room; for that, %v", larger)
 	}
 }

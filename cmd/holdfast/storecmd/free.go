@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/vault"
 )
@@ -48,7 +49,7 @@ func (m *machine) free(ctx context.Context, words ownerFlags) error {
 		return err
 	}
 	if err := m.store.CheckSole(v.Replica.Charter()); err != nil {
-		return exit.WithHint(err, exit.Forbidden, "the trash empties itself, as holdfast trash list shows, and leftovers go after 9 days")
+		return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("the trash empties itself, as %v shows, and leftovers go after 9 days", remedy.Command{"trash", "list"}))
 	}
 	return m.freeWaste(ctx, v, words)
 }
@@ -71,7 +72,7 @@ func (m *machine) freeWaste(ctx context.Context, v *vault.Session, words ownerFl
 		}
 		return nil
 	case words.kit == nil:
-		m.Say("nothing was changed; next: holdfast store free --phrase-file KIT")
+		m.Say("nothing was changed; next: %v", remedy.Command{"store", "free", "--phrase-file", "KIT"})
 		return nil
 	}
 	owner, err := words.owner(ctx, m, v)

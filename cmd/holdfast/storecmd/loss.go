@@ -56,8 +56,8 @@ func (m *machine) checkWayOn(ctx context.Context, v *vault.Session, r ownstore.R
 		m.Say("%s, and others have a say in the vault, so everything has to move to a new vault with a new kit",
 			m.ErrTerms("too few seats keep their votes", "half of the store is lost"))
 		if err := ownstore.CheckRoom(m.layout, r, perSeat); err != nil {
-			return exit.WithHint(fmt.Errorf("nothing was replaced: %w", err), exit.Full,
-				"free space there; or first move that folder to a larger disk: holdfast store replace FOLDER LARGER")
+			return exit.WithRemedy(fmt.Errorf("nothing was replaced: %w", err), exit.Full,
+				remedy.Stepf("free space there; or first move that folder to a larger disk: %v", remedy.Command{"store", "replace", "FOLDER", "LARGER"}))
 		}
 		return nil
 	}
@@ -94,7 +94,7 @@ func (m *machine) checkReadable(ctx context.Context, v *vault.Session, acceptsLo
 	}
 	if acceptsLoss {
 		for _, r := range situation.WithCopies(healing, store.Leads()) {
-			m.Warn("some data cannot be read without the missing disks; %s", r)
+			m.Warn("some data cannot be read without the missing disks; %v", r)
 		}
 		return st.Report.Bytes, nil
 	}

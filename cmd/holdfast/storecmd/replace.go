@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/store/seats"
 )
@@ -97,7 +98,7 @@ func (m *machine) carryOut(ctx context.Context, r ownstore.Replacement, words ow
 		return err
 	}
 	if _, isKept := m.layout.Folder(f.ID); isKept && now.Today().Promise.DisksMayFail == 0 { // otherwise that was the warning
-		m.Say("the data will not survive the loss of %s; when you have a new disk: holdfast store add DIR", f.Path)
+		m.Say("the data will not survive the loss of %s; when you have a new disk: %v", f.Path, remedy.Command{"store", "add", "DIR"})
 	}
 	if err := m.confirmDead(ctx, r, words.yes); err != nil {
 		return err

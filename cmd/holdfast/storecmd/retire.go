@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/health"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/drain"
 	"holdfast/node/ownstore"
@@ -43,7 +44,7 @@ func retireCommand(a *cli.App) *cobra.Command {
 func (m *machine) retire(ctx context.Context, name string) error {
 	at := slices.IndexFunc(m.layout.Seats[:], func(s seats.Seat) bool { return s.Name() == name })
 	if at < 0 {
-		return exit.WithHint(fmt.Errorf("the store has no seat %q", name), exit.Usage, "holdfast store list shows the seats")
+		return exit.WithRemedy(fmt.Errorf("the store has no seat %q", name), exit.Usage, remedy.Stepf("%v shows the seats", remedy.Command{"store", "list"}))
 	}
 	seat := m.layout.Seats[at]
 	if !seat.Retired {
@@ -73,9 +74,9 @@ func (m *machine) drainSeat(ctx context.Context, seat seats.Seat) error {
 		return err
 	}
 	if at := slices.IndexFunc(report.Vaults, func(v drain.StopVault) bool { return v.Member }); at >= 0 {
-		return exit.WithHint(fmt.Errorf("nothing was freed: %s still votes in vault %s", seat.Name(), report.Vaults[at].Vault), exit.Failed,
-			"its owner must hand the seat over first: "+health.HintFollow+
-				"; the old vault of a move keeps its seats, and frees space only as its data is deleted: holdfast status --vault NAME-old")
+		return exit.WithRemedy(fmt.Errorf("nothing was freed: %s still votes in vault %s", seat.Name(), report.Vaults[at].Vault), exit.Failed,
+			remedy.Stepf("its owner must hand the seat over first: %v; the old vault of a move keeps its seats, and frees space only as its data is deleted: %v",
+				health.HintFollow(), remedy.Command{"status", "--vault", "NAME-old"}))
 	}
 	if err := leaving.Begin(dir, m.Clock()); err != nil {
 		return err

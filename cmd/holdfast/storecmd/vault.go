@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/setupcmd"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/vaultcmd"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/store/seats"
 	"holdfast/vault"
@@ -69,7 +70,7 @@ func (m *machine) rescue(ctx context.Context, v *vault.Session, words ownerFlags
 		return err
 	}
 	if _, err := owner.Change(ctx, v, charters.Change{Renew: true}, nil); err != nil {
-		return cli.MoreHint{Err: err, Text: "the disk is replaced, so run the same command again to finish"}
+		return cli.MoreHint{Err: err, Step: remedy.Stepf("the disk is replaced, so run the same command again to finish")}
 	}
 	m.Say("the vault goes on with the same kit, and takes backups again")
 	m.sayRebuilding()
@@ -77,7 +78,7 @@ func (m *machine) rescue(ctx context.Context, v *vault.Session, words ownerFlags
 }
 
 func (m *machine) sayRebuilding() {
-	m.Say("%s the lost data; holdfast status shows when all is there", m.ErrTerms("the other seats now rebuild", "the store now rebuilds"))
+	m.Say("%s the lost data; %v shows when all is there", m.ErrTerms("the other seats now rebuild", "the store now rebuilds"), remedy.Command{"status"})
 }
 
 func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags) error {
@@ -133,7 +134,7 @@ func (m *machine) moveVault(ctx context.Context, name string, words ownerFlags) 
 	step.In, step.Wait = m.In, m.Wait
 	err := setupcmd.MoveAgain(ctx, step, words.yes)
 	if err != nil {
-		m.Say("the disk is replaced; the rest is the work of holdfast vault move --again, which takes further flags")
+		m.Say("the disk is replaced; the rest is the work of %v, which takes further flags", remedy.Command{"vault", "move", "--again"})
 	}
 	return err
 }

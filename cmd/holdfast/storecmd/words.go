@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"
@@ -45,8 +46,9 @@ func (f *ownerFlags) need(m *machine, c ledger.Charter) error {
 	}
 	switch {
 	case f.kit == nil:
-		return exit.WithHint(errors.New("replacing a dead disk needs the recovery words"), exit.Usage,
-			"add --phrase-file KIT; if the kit is lost, get a new one first: holdfast vault move --allow-few-operators")
+		return exit.WithRemedy(errors.New("replacing a dead disk needs the recovery words"), exit.Usage,
+			remedy.Stepf("add --phrase-file KIT"),
+			remedy.Stepf("get a new one first: %v", remedy.Command{"vault", "move", "--allow-few-operators"}).When("if the kit is lost"))
 	case f.kit.Entropy.OwnerKey().Public() != c.Owner:
 		return exit.WithHint(errors.New("--phrase-file: this is not the vault's kit"), exit.WrongPhrase, "give its newest kit")
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/nodeconfig"
@@ -41,7 +42,7 @@ func byFolder(dir string, err error) error {
 		return err
 	}
 	if moving := identity.CheckNoMove(dir); moving != nil {
-		return exit.WithHint(moving, exit.Explain(err).Exit, exit.Explain(moving).Hint)
+		return exit.WithRemedy(moving, exit.Explain(err).Exit, exit.Explain(moving).Hint...)
 	}
 	return withoutNode(dir, err)
 }
@@ -56,7 +57,7 @@ func withoutNode(dir string, err error) error {
 	}
 	hint := exit.Explain(nodeconfig.ErrNoNode).Hint
 	if nodehost.Installed() && os.Geteuid() != 0 {
-		hint = "for the package's node in " + nodehost.PackageDir + ", run the command with sudo; otherwise " + hint
+		hint = remedy.Planf("for the package's node in %s, run the command with sudo; otherwise %v", nodehost.PackageDir, hint)
 	}
-	return exit.WithHint(fmt.Errorf("%w: %s", nodeconfig.ErrNoNode, dir), exit.Explain(err).Exit, hint)
+	return exit.WithRemedy(fmt.Errorf("%w: %s", nodeconfig.ErrNoNode, dir), exit.Explain(err).Exit, hint...)
 }

@@ -13,13 +13,16 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/notify"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/node/nodeconfig"
 )
 
 // HintMail sets up a node's mail at any time.
-const HintMail = "holdfast node mail ADDRESS --smtp HOST:PORT"
+func HintMail() remedy.Command {
+	return remedy.Command{"node", "mail", "ADDRESS", "--smtp", "HOST:PORT"}
+}
 
 // passwordName is the node's own copy of the mail password, which the user of its service can read.
 const passwordName = "smtp-password"

@@ -25,13 +25,17 @@ const (
 	// SavedKeysFlag names the file that node save-keys has written.
 	SavedKeysFlag = "saved-keys"
 	// HintSaveKeys is the command that writes that file.
-	HintSaveKeys = "holdfast node save-keys FILE"
 	// HintRenew gives a rebuilt node its vote in a vault that does not follow its operators.
-	HintRenew = "holdfast vault change --renew --phrase-file KIT"
 	// CostOfJoining is what a new node in place of a lost one means for the others.
 	CostOfJoining = "The other operators must then admit the new node. " +
 		"A vault that does not follow its operators needs its kit for that, and can replace only a few nodes in its life."
 )
+
+func HintSaveKeys() remedy.Command { return remedy.Command{"node", "save-keys", "FILE"} }
+
+func HintRenew() remedy.Command {
+	return remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}
+}
 
 // ReadSavedKeys reads the file that SavedKeysFlag names.
 func ReadSavedKeys(a *cli.App, path string) (identity.Saved, error) {
@@ -47,11 +51,12 @@ func Rebuild(ctx context.Context, a *cli.App, s site.Site, saved identity.Saved)
 	r, err := s.Rebuild(ctx, saved, a.Clock)
 	switch {
 	case errors.Is(err, site.ErrStillRuns):
-		return r, exit.WithHint(err, exit.Explain(err).Exit, "to move it here with its votes and shards, run on that machine: holdfast node move --to HOST")
+		return r, exit.WithRemedy(err, exit.Explain(err).Exit,
+			remedy.Stepf("to move it here with its votes and shards, run on that machine: %v", remedy.Command{"node", "move", "--to", "HOST"}))
 	case errors.Is(err, network.ErrRemoved):
-		return r, exit.WithHint(err, exit.NoRight, "ask an operator for a new invitation, and run: holdfast network join CODE --offer SIZE")
+		return r, exit.WithRemedy(err, exit.NoRight, remedy.Stepf("ask an operator for a new invitation, and run: %v", remedy.Command{"network", "join", "CODE", "--offer", "SIZE"}))
 	case errors.Is(err, identity.ErrNodeExists), errors.Is(err, identity.ErrVolumeInUse):
-		return r, exit.WithHint(err, exit.Usage, "rebuild the node in an empty folder: holdfast node resume --saved-keys FILE --dir DIR")
+		return r, exit.WithRemedy(err, exit.Usage, remedy.Stepf("rebuild the node in an empty folder: %v", remedy.Command{"node", "resume", "--saved-keys", "FILE", "--dir", "DIR"}))
 	case err != nil || r.Again:
 		return r, err
 	}
@@ -60,8 +65,8 @@ func Rebuild(ctx context.Context, a *cli.App, s site.Site, saved identity.Saved)
 		return r, err
 	}
 	if c.Capacity < saved.Config.Capacity {
-		a.Warn("the disk of %s has no room for %s, so the node offers %s; to add a disk: holdfast node volume add PATH --size SIZE",
-			s.Dir, prose.FormatSize(saved.Config.Capacity), prose.FormatSize(c.Capacity))
+		a.Warn("the disk of %s has no room for %s, so the node offers %s; to add a disk: %v",
+			s.Dir, prose.FormatSize(saved.Config.Capacity), prose.FormatSize(c.Capacity), remedy.Command{"node", "volume", "add", "PATH", "--size", "SIZE"})
 	}
 	if !slices.Equal(c.Listen, saved.Config.Listen) {
 		a.Warn("the node now listens on %s", strings.Join(c.Listen, ", "))
@@ -70,7 +75,7 @@ func Rebuild(ctx context.Context, a *cli.App, s site.Site, saved identity.Saved)
 		a.Warn("this machine has already joined a network by itself, and keeps that place for its own vaults")
 	}
 	if r.Alone {
-		a.Warn("no other node has answered; run \"node address\" on one of them, and give its line to this one: holdfast network mend LINE")
+		a.Warn("no other node has answered; run \"node address\" on one of them, and give its line to this one: %v", remedy.Command{"network", "mend", "LINE"})
 	}
 	WarnOfOldAnnounce(a, c)
 	WarnOfOldHostName(a, c)
@@ -81,7 +86,8 @@ func Rebuild(ctx context.Context, a *cli.App, s site.Site, saved identity.Saved)
 // WarnOfOldAnnounce is for a node that has come to another machine.
 func WarnOfOldAnnounce(a *cli.App, c nodeconfig.Config) {
 	if len(c.Announce) > 0 {
-		a.Warn("the node still announces %s; forward that to this machine, or give the new address: holdfast node address IP", strings.Join(c.Announce, ", "))
+		a.Warn("the node still announces %s; forward that to this machine, or give the new address: %v",
+			strings.Join(c.Announce, ", "), remedy.Command{"node", "address", "IP"})
 	}
 }
 
@@ -103,7 +109,7 @@ func WarnOfOldMachine(a *cli.App, dir string) {
 			continue
 		}
 		if _, away := disk.ReadMarker(v.Path); away != nil {
-			a.Warn("volume %s is not at %s, and repair waits for it; mount its disk, or, if that is lost too, run: %s",
+			a.Warn("volume %s is not at %s, and repair waits for it; mount its disk, or, if that is lost too, run: %v",
 				v.Name, v.Path, remedy.RemoveVolume("", v.Name))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/node"
 	"holdfast/node/identity"
@@ -41,8 +42,9 @@ func StartServiceWith(ctx context.Context, a *cli.App, dir string, f unattended.
 	_, silent := node.Ask(ctx, dir)
 	byHand := silent == nil && len(unattended.SchedulersWith(ctx, s.Service)) == 0
 	refused := func(err error) error {
-		return exit.WithHint(fmt.Errorf("the node's service is not installed: %w", err), exit.Failed,
-			"fix the cause and run holdfast node service install; or start the node yourself with holdfast node run")
+		return exit.WithRemedy(fmt.Errorf("the node's service is not installed: %w", err), exit.Failed,
+			remedy.Stepf("fix the cause and run %v", remedy.Command{"node", "service", "install"}),
+			remedy.Stepf("or start the node yourself with %v", remedy.Command{"node", "run"}))
 	}
 	if err := nodehost.HandOver(dir); err != nil {
 		return r, refused(err)
@@ -57,8 +59,8 @@ func StartServiceWith(ctx context.Context, a *cli.App, dir string, f unattended.
 		},
 		Ready: func(ctx context.Context) (err error) {
 			if r.Status, err = AwaitNode(ctx, dir, func(err error) bool { return err == nil }); err != nil && ctx.Err() == nil {
-				err = exit.WithHint(fmt.Errorf("the new service's node does not answer: %w", err), exit.Failed,
-					r.Log+"; fix the cause and run holdfast node service install")
+				err = exit.WithRemedy(fmt.Errorf("the new service's node does not answer: %w", err), exit.Failed,
+					remedy.Stepf("%s; fix the cause and run %v", r.Log, remedy.Command{"node", "service", "install"}))
 			}
 			return err
 		},

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
+	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
 )
@@ -79,7 +80,7 @@ func CheckSight(ctx context.Context, a *cli.App) error {
 	if !hidden.HasFault() {
 		return nil
 	}
-	return exit.WithHint(errors.New(hidden.Cause()), exit.Network, hidden.Next().String()+", and give setup --no-schedule")
+	return exit.WithRemedy(errors.New(hidden.Cause()), exit.Network, remedy.Stepf("%v, and give setup --no-schedule", hidden.Next()))
 }
 
 func (n *nodes) start(ctx context.Context, name string) error {

@@ -168,21 +168,21 @@ func explain(err error) error {
 	case errors.Is(err, ownstore.ErrUnfit):
 		return exit.WithHint(err, exit.Usage, "nothing was written there; correct that, or name another folder")
 	case errors.Is(err, seats.ErrDiverged):
-		return exit.WithHint(err, exit.Config, "nothing was changed; use only the folders of one side here; "+
-			"to read the other, run holdfast recover --store DIR with another "+cli.EnvHome)
+		return exit.WithRemedy(err, exit.Config,
+			remedy.Stepf("nothing was changed; use only the folders of one side here; to read the other, run %v with another %s", remedy.Command{"recover", "--store", "DIR"}, cli.EnvHome))
 	case errors.Is(err, ownstore.ErrAbsent), errors.Is(err, ownstore.ErrSuperseded):
 		return exit.WithRemedy(err, exit.Network, remedy.Remedy{Kind: situation.PlugIn, Text: "mount the disk, and run the command again"},
 			situation.Replace("if it is dead", "OLD", "NEW"))
 	case errors.Is(err, stall.ErrHung):
 		return exit.WithHint(err, exit.Network, "check that disk's cable or its server, and run the command again")
 	case errors.Is(err, ownstore.ErrForeign):
-		return exit.WithHint(err, exit.Usage, "holdfast store list shows the folders, and holdfast store add DIR adds one")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("%v shows the folders, and %v adds one", remedy.Command{"store", "list"}, remedy.Command{"store", "add", "DIR"}))
 	case errors.Is(err, ownstore.ErrJoined):
 		return exit.WithHint(err, exit.Usage, "leave out --store; or give the store a home of its own, by setting "+cli.EnvHome)
 	case errors.Is(err, ownstore.ErrBusy):
 		return exit.WithHint(err, exit.Busy, "end the backup, off-site run, gateway, page or other program that uses it, and run the command again")
 	case errors.Is(err, seats.ErrNone):
-		return exit.WithHint(err, exit.NoVault, "to make one: holdfast setup PATH --store DIR")
+		return exit.WithRemedy(err, exit.NoVault, remedy.Stepf("to make one: %v", remedy.Command{"setup", "PATH", "--store", "DIR"}))
 	}
 	return err
 }

@@ -1,21 +1,20 @@
 package thisstore
 
 import (
-	"fmt"
-
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/placement/holdings"
 	"holdfast/store/seats"
 )
 
 // PromiseOf says what a store survives, with the disks as they are mounted now.
-func PromiseOf(l seats.Layout, choice prose.Terms) string {
+func PromiseOf(l seats.Layout, choice prose.Terms) remedy.Remedy {
 	l, unsure := l.AsMounted()
 	text := promiseText(holdings.PromiseOf(l), choice)
 	if len(unsure) == 0 {
 		return text
 	}
-	return "The system does not say which disk holds " + prose.Some(unsure) + ", so the folders count as one disk. " + text
+	return remedy.Stepf("The system does not say which disk holds %s, so the folders count as one disk. %v", prose.Some(unsure), text)
 }
 
 // Share says how much of a store so many seats are.
@@ -23,9 +22,9 @@ func Share(seatCount int) string {
 	return [seats.Count + 1]string{"none", "a quarter", "half", "three quarters", "all"}[seatCount]
 }
 
-func promiseText(p holdings.Promise, choice prose.Terms) string {
+func promiseText(p holdings.Promise, choice prose.Terms) remedy.Remedy {
 	if p.DisksMayFail == 0 {
-		return fmt.Sprintf("It survives mistakes and bad sectors, but not the loss of disk %d or of this machine. To add a disk later: holdfast store add DIR", p.Weakest)
+		return remedy.Stepf("It survives mistakes and bad sectors, but not the loss of disk %d or of this machine. To add a disk later: %v", p.Weakest, remedy.Command{"store", "add", "DIR"})
 	}
 	disks, backups := "one disk", "If a disk with "+choice.Of("2 seats", "half of the store")+" dies, backups stop until you replace it, which takes the kit."
 	if p.DisksMayFail > 1 {
@@ -34,5 +33,5 @@ func promiseText(p holdings.Promise, choice prose.Terms) string {
 	if p.BackupsGoOn {
 		backups = "Backups go on without one disk."
 	}
-	return "It survives mistakes and the loss of " + disks + ", but not of this machine. " + backups
+	return remedy.Stepf("It survives mistakes and the loss of %s, but not of this machine. %s", disks, backups)
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/system/stall"
 	"holdfast/offsite/destination"
@@ -46,17 +47,17 @@ func FollowStored(ctx context.Context, a *cli.App) {
 				continue
 			}
 			if err := follow(ctx, a, h, name); err != nil {
-				a.WarnAs(messages.WarnCopyBehind, "the off-site copy is behind: %s; to update it: holdfast offsite run%s", err.Error(), vaultFlag(h, name))
+				a.WarnAs(messages.WarnCopyBehind, "the off-site copy is behind: %s; to update it: %v", err.Error(), remedy.Command{"offsite", "run"}.With(vaultFlag(h, name)...))
 			}
 		}
 	}
 }
 
-func vaultFlag(h local.Home, name string) string {
+func vaultFlag(h local.Home, name string) []string {
 	if found, err := h.Find(os.Getenv(cli.EnvVault)); err == nil && found == name {
-		return ""
+		return nil
 	}
-	return " --vault " + shell.Quote(name)
+	return []string{"--vault", name}
 }
 
 // follow returns why the copy is behind, or is likely to stay so.

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/destination"
 	"holdfast/vault/local"
 )
@@ -17,7 +18,7 @@ const ShortRun = 10 * time.Second
 // SayStarted tells a person at a terminal of an off-site run that was not asked for.
 func SayStarted(a *cli.App, when string) {
 	if cli.Terminal(a.Err) {
-		a.Say("updating the off-site copy %s; to interrupt that: holdfast offsite stop", when)
+		a.Say("updating the off-site copy %s; to interrupt that: %v", when, remedy.Command{"offsite", "stop"})
 	}
 }
 
@@ -56,7 +57,7 @@ func StopRuns(ctx context.Context, a *cli.App, running []destination.Book, grace
 		stopped = true
 	}
 	if stopped {
-		a.Say("the off-site run was interrupted; it resumes after the next backup, or with: holdfast offsite run")
+		a.Say("the off-site run was interrupted; it resumes after the next backup, or with: %v", remedy.Command{"offsite", "run"})
 	}
 	return stopped, nil
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/node/nodehost"
 	"holdfast/p2p"
 	"holdfast/p2p/network"
@@ -32,8 +33,8 @@ func inClosedNetwork(ctx context.Context, h local.Home, c *vault.CreateOptions) 
 	case given && (err != nil || len(c.Operators) > 0 || c.Network != "" && c.Network != own.Name):
 		return nil
 	case errors.Is(err, pass.ErrNone), err == nil && c.Network != "" && c.Network != own.Name:
-		return exit.WithHint(errors.New("--bootstrap is needed"), exit.Usage,
-			"give the address of a node with --bootstrap ADDR; or join a closed network first: holdfast network join CODE")
+		return exit.WithRemedy(errors.New("--bootstrap is needed"), exit.Usage,
+			remedy.Stepf("give the address of a node with --bootstrap ADDR; or join a closed network first: %v", remedy.Command{"network", "join", "CODE"}))
 	}
 	v, err := siteOf(h).Look(ctx, 2*site.Patience)
 	switch {
@@ -42,7 +43,8 @@ func inClosedNetwork(ctx context.Context, h local.Home, c *vault.CreateOptions) 
 	case err != nil:
 		return err
 	case len(c.Bootstrap)+len(v.Bootstrap) == 0:
-		return exit.AwaitNodes(fmt.Errorf("no node of network %s answers", v.List.Name()), exit.Network, "holdfast network status lists the operators; try again when their nodes run")
+		return exit.AwaitNodes(fmt.Errorf("no node of network %s answers", v.List.Name()), exit.Network, remedy.Stepf("%v lists the operators; try again when their nodes run",
+			remedy.Command{"network", "status"}))
 	case len(c.Bootstrap) == 0:
 		c.Bootstrap = v.Bootstrap[:min(len(v.Bootstrap), maxFirstAddrs)]
 	}
@@ -78,7 +80,8 @@ func Inherit(ctx context.Context, a *cli.App, h local.Home, networkName string, 
 		return site.Inherits(l, self, owner.Public()), nil
 	})
 	if err != nil {
-		a.Warn("if you were invited again after this vault was made, run holdfast network claim --phrase-file KIT; that has failed just now: %v", err)
+		a.Warn("if you were invited again after this vault was made, run %v; that has failed just now: %v",
+			remedy.Command{"network", "claim", "--phrase-file", "KIT"}, err)
 	} else if claimed {
 		a.Say("the vault is now claimed for this machine's participant in network %s", networkName)
 	}

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/armour"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
@@ -92,7 +93,7 @@ func (f pairFlags) export(ctx context.Context, a *cli.App, path string) error {
 	}
 	text, err := devices.SharePair(s.Replica)
 	if errors.Is(err, devices.ErrNotForPair) {
-		return exit.WithHint(err, exit.NoRight, "enrol one in another "+cli.EnvHome+": holdfast s3 pair export FILE --phrase-file KIT")
+		return exit.WithRemedy(err, exit.NoRight, remedy.Stepf("enrol one in another %s: %v", cli.EnvHome, remedy.Command{"s3", "pair", "export", "FILE", "--phrase-file", "KIT"}))
 	}
 	if err == nil {
 		err = f.linkKeys(h.AccessKeyFile(name))
@@ -104,11 +105,11 @@ func (f pairFlags) export(ctx context.Context, a *cli.App, path string) error {
 		return err
 	}
 	if set, err := accesskeys.Load(h.AccessKeyFile(name)); f.phrase != "" && err == nil && len(set.All()) > 0 {
-		a.Warn("the key file has access keys from before this device; after a theft, remove each: holdfast s3 key remove NAME")
+		a.Warn("the key file has access keys from before this device; after a theft, remove each: %v", remedy.Command{"s3", "key", "remove", "NAME"})
 	}
 	f.print(a, h, s.Replica.Profile)
-	a.Say("%s is secret; on the other machine run holdfast s3 pair join FILE, and then delete it on both", path)
-	a.Say("next, on both machines: holdfast serve s3 --standby")
+	a.Say("%s is secret; on the other machine run %v, and then delete it on both", path, remedy.Command{"s3", "pair", "join", "FILE"})
+	a.Say("next, on both machines: %v", remedy.Command{"serve", "s3", "--standby"})
 	return nil
 }
 
@@ -137,7 +138,7 @@ func (f pairFlags) enrolled(ctx context.Context, a *cli.App, h local.Home) (stri
 func (f pairFlags) join(ctx context.Context, a *cli.App, path string) error {
 	p, err := readPair(a, path)
 	if err != nil {
-		return exit.WithHint(err, exit.Usage, "give the file that holdfast s3 pair export has written")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("give the file that %v has written", remedy.Command{"s3", "pair", "export"}))
 	}
 	h, err := cli.Home()
 	if err != nil {
@@ -159,7 +160,7 @@ func (f pairFlags) join(ctx context.Context, a *cli.App, path string) error {
 		return err
 	}
 	f.print(a, h, p)
-	a.Say("delete the pair's file, which is secret; next: holdfast serve s3 --standby")
+	a.Say("delete the pair's file, which is secret; next: %v", remedy.Command{"serve", "s3", "--standby"})
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault"
@@ -169,7 +170,7 @@ func printVault(a *cli.App, s *vault.Session) {
 		a.Printf("long past: %s\n", v.LongPast)
 	}
 	if showsNetwork {
-		a.Printf("%s\n", versionSettings(a, s.Replica.Charter()))
+		a.Printf("%v\n", versionSettings(a, s.Replica.Charter()))
 		printFollowing(a, s.Replica.Charter())
 	} else {
 		a.Printf("rules of version %d%s\n", v.Version, prose.Mark(v.StrictHolds > 0, "   strict holds of up to "+span(v.StrictHolds)))
@@ -214,7 +215,7 @@ func vaultList(a *cli.App) *cobra.Command {
 				a.Printf("%-20s %s\n", name, p.Vault)
 			}
 			if len(names) == 0 {
-				a.Say("no vault on this machine; next: holdfast setup PATH")
+				a.Say("no vault on this machine; next: %v", remedy.Command{"setup", "PATH"})
 			}
 			return nil
 		},

@@ -92,6 +92,6 @@ func NoteKit(ctx context.Context, a *cli.App, h local.Home, kit local.Kit, ch le
 	}
 	defer rep.Close()
 	for _, c := range health.OfEntrances(keptkit.EntrancesOf(rep)) {
-		a.WarnAs(messages.WarnKitOutdated, "%s; %s", c.Subject, c.Next)
+		a.WarnAs(messages.WarnKitOutdated, "%s; %v", c.Subject, c.Plan())
 	}
 }

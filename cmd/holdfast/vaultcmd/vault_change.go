@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"holdfast/health"
 	"holdfast/health/newstext"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/store/seats"
@@ -273,9 +275,9 @@ func applyChange(ctx context.Context, a *cli.App, s *vault.Session, words seal.E
 	if errors.Is(err, charters.ErrUnguarded) && len(c.Admit)+len(c.Add) > 0 {
 		next := exit.Explain(err).Hint
 		if s.Replica.Charter().Follows() {
-			next = "the operators can bring it in without you, if a quorum of them runs: holdfast network admit NAME"
+			next = remedy.Planf("the operators can bring it in without you, if a quorum of them runs: %v", remedy.Command{"network", "admit", "NAME"})
 		}
-		return exit.WithHint(err, exit.Forbidden, next+"; "+health.NextForOwnServer().String())
+		return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("%v; %v", next, health.NextForOwnServer()))
 	}
 	return err
 }
@@ -310,13 +312,15 @@ func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, chang
 		a.Say("%s", LongPastText(now))
 	}
 	if code, better := charters.BestCode(out.Charter); better && out.Charter.Operators() > before.Operators() {
-		a.Say("new data keeps the code %v. %d operators allow %v, but removing one of them then needs guardians: holdfast vault change --code %v --phrase-file KIT", out.Charter.Coded(), out.Charter.Operators(), code, code)
+		a.Say("new data keeps the code %v. %d operators allow %v, but removing one of them then needs guardians: %v",
+			out.Charter.Coded(), out.Charter.Operators(), code, remedy.Command{"vault", "change", "--code", fmt.Sprintf("%v", code), "--phrase-file", "KIT"})
 	}
 	if out.Done && len(out.Charter.Secret) > 0 && !ledger.SameShares(before, out.Charter) {
-		a.Say("all shares are new: ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR; invited guardians need none of these flags", s.Replica.Vault())
+		a.Say("all shares are new: ask each guardian to confirm their share now: %v; invited guardians need none of these flags",
+			remedy.Command{"guardian", "confirm", "--key", "FILE", "--vault", s.Replica.Vault().String(), "--bootstrap", "ADDR"})
 	}
 	if wasReady && charters.ReadinessOf(s.Replica.Chain(), s.Replica.Options.Now()) != charters.Ready && !seats.IsNetwork(before.Network) {
-		a.Say("%s; holdfast status says how to be ready for the next loss", health.TextSpent)
+		a.Say("%s; %v says how to be ready for the next loss", health.TextSpent, remedy.Command{"status"})
 	}
 	if out.Done && ledger.Appoints(before, out.Charter) {
 		sayAfterAppointment(ctx, a, s)

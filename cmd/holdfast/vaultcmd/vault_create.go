@@ -20,6 +20,7 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -274,13 +275,14 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	}
 	guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
 	if f.pointer != "" {
-		a.Say("publish at %s the output of: holdfast vault pointer --phrase-file %s", f.pointer, f.kit)
+		a.Say("publish at %s the output of: %v", f.pointer, remedy.Command{"vault", "pointer", "--phrase-file", f.kit})
 	}
 	if printed.page == "" {
-		a.Say("print %s and keep it in a safe place, away from this machine; next: holdfast backup PATH", f.kit)
+		a.Say("print %s and keep it in a safe place, away from this machine; next: %v", f.kit, remedy.Command{"backup", "PATH"})
 		return
 	}
-	a.Say("print %s and keep it in a safe place, away from this machine; then delete it and %s: both hold the words; next: holdfast backup PATH", printed.page, f.kit)
+	a.Say("print %s and keep it in a safe place, away from this machine; then delete it and %s: both hold the words; next: %v",
+		printed.page, f.kit, remedy.Command{"backup", "PATH"})
 }
 
 // confirmPlan shows the operators with their fingerprints, and asks.
@@ -325,6 +327,6 @@ func showAlone(a *cli.App, w io.Writer, p vault.Plan) {
 	if situation.IsOneStore(ledger.Charter{Network: p.Network, Members: p.Members}) {
 		when = "at once, since --now skips the waiting times in a store of your own"
 	}
-	const guard = "to require approval, add guardians: holdfast vault change --phrase-file KIT --guardian FILE --guardian FILE"
-	cli.Writef(w, "%s\n", a.Hints.Complete("the kit alone is enough to delete everything "+when+"; "+guard))
+	guard := remedy.Stepf("to require approval, add guardians: %v", remedy.Command{"vault", "change", "--phrase-file", "KIT", "--guardian", "FILE", "--guardian", "FILE"})
+	cli.Writef(w, "%s\n", a.Sprintf("the kit alone is enough to delete everything %s; %v", when, guard))
 }

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/vaulttext"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -147,7 +148,7 @@ func addDevice(ctx context.Context, a *cli.App, path string, f addFlags) error {
 		return nil
 	}
 	a.Printf("device %s %s\nrights %s\ninvite %s\n", n.Request.Name, key, n.Rights, cli.FileName(f.invite))
-	a.Say("hand %s to that machine, where the next step is: holdfast vault join %s --invite FILE", f.invite, s.Replica.Vault())
+	a.Say("hand %s to that machine, where the next step is: %v", f.invite, remedy.Command{"vault", "join", s.Replica.Vault().String(), "--invite", "FILE"})
 	return nil
 }
 
@@ -223,7 +224,9 @@ func deviceRevoke(a *cli.App) *cobra.Command {
 			voided := reviewVoiding(a, s, yes)
 			r, err := s.Registry.RevokeDevice(c.Context(), kit.Entropy, args[0])
 			if errors.Is(err, devices.ErrNotRotated) && r.Device.Grant.Device == s.Replica.Device() {
-				return exit.WithHint(err, exit.NoRight, "this device has revoked itself; on another device, or after holdfast recover, run: holdfast vault device revoke "+s.Replica.Device().String()+" --phrase-file FILE")
+				return exit.WithRemedy(err, exit.NoRight,
+					remedy.Stepf("this device has revoked itself; on another device, or after %v, run: %v",
+						remedy.Command{"recover"}, remedy.Command{"vault", "device", "revoke", s.Replica.Device().String(), "--phrase-file", "FILE"}))
 			}
 			if err != nil {
 				return err
@@ -262,7 +265,8 @@ func printRevoked(a *cli.App, r devices.Revoked, voided []messages.Voided) {
 		a.Say("its unfinished backup is cancelled, and no longer blocks deletions")
 	}
 	if len(r.Unfinished) > 0 {
-		a.Warn("its unfinished backup blocks the deletion of data until the rules change (%v); next: holdfast vault change --renew --phrase-file FILE", r.Why)
+		a.Warn("its unfinished backup blocks the deletion of data until the rules change (%v); next: %v",
+			r.Why, remedy.Command{"vault", "change", "--renew", "--phrase-file", "FILE"})
 	}
 	if r.Rotated {
 		a.Say("new data is encrypted with a key that this device does not have; it may have kept copies of older data")

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/network"
 	"holdfast/p2p/network/pass"
 	"holdfast/seal"
@@ -224,7 +225,7 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 		outlook, err := r.session.Charters.Foresee(ctx, seal.Entropy{}, plan.Change)
 		if err == nil {
 			_, err = reviewVoiding(r.App, r.session, true).ReviewVoiding(ctx, outlook.Voids)
-			r.Say("this was a preview; %s", r.afterPreview())
+			r.Say("this was a preview; %v", r.afterPreview())
 		}
 		return err
 	case r.dryRun:
@@ -237,11 +238,11 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 	return nil
 }
 
-func (r *following) afterPreview() string {
+func (r *following) afterPreview() remedy.Remedy {
 	if r.session.Replica.Voters().LacksAnswers() {
-		return "the vault lacks the quorum for a change, and holdfast status says what to do first"
+		return remedy.Stepf("the vault lacks the quorum for a change, and %v says what to do first", remedy.Command{"status"})
 	}
-	return "to make the change: " + health.HintFollow
+	return remedy.Stepf("to make the change: %v", health.HintFollow())
 }
 
 // apply makes the part that passes soonest, and then asks for the rest.
@@ -265,7 +266,7 @@ func (r *following) apply(ctx context.Context, words seal.Entropy) error {
 		renewsKit := len(follow.HandedOver(r.session.Replica.Chain(), before)) > 0
 		changed := err == nil && r.session.Replica.Charter().CID() != before.CID()
 		if changed && removesOperators && !renewsKit {
-			r.Say("the kit has the addresses of the old operators; print a new one: holdfast vault paper --phrase-file KIT")
+			r.Say("the kit has the addresses of the old operators; print a new one: %v", remedy.Command{"vault", "paper", "--phrase-file", "KIT"})
 		}
 		if err == nil && plan.Has(follow.NeedsGuardians) {
 			r.Say("next: %s", r.nextWithoutGuardians(ctx))

@@ -6,6 +6,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/follow"
 )
 
@@ -42,7 +43,7 @@ func ShowFollowing(a *cli.App, plan follow.Plan) {
 		a.Printf("nothing that is due can be changed now\n")
 	default:
 		a.Printf("nothing is due; the rules stay as they are\n")
-		a.Say("if an operator is gone for good, the others run: holdfast network remove NAME")
+		a.Say("if an operator is gone for good, the others run: %v", remedy.Command{"network", "remove", "NAME"})
 	}
 	for _, s := range plan.Steps {
 		a.PrintSentence("  " + follow.Item.Text(s.Item) + ": " + outcomeText(s))

@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/health"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/seal"
 	"holdfast/vault"
@@ -60,8 +60,8 @@ func successors(ctx context.Context, a *cli.App, pairs []string) (all []guardian
 			ref = name
 		}
 		if p, err := guarding.GuardiansOf([]string{ref}); err == nil && guardians.HasReplaced(s, p[0].Key, typed.Name(name)) {
-			a.Say("nothing is left to do: %s is already replaced; if the new key is lost too, first run: holdfast guardian invite %s --again",
-				name, shell.Quote(p[0].Name))
+			a.Say("nothing is left to do: %s is already replaced; if the new key is lost too, first run: %v",
+				name, remedy.Command{"guardian", "invite", p[0].Name, "--again"})
 			continue
 		}
 		old, refs = append(old, typed.Name(name)), append(refs, ref)
@@ -78,8 +78,8 @@ func successors(ctx context.Context, a *cli.App, pairs []string) (all []guardian
 		}
 		if why, err := awaitSuccessor(ctx, a, m, s, ref); err != nil {
 			return nil, err
-		} else if why != "" {
-			awaited = append(awaited, why)
+		} else if !why.IsZero() {
+			awaited = append(awaited, a.Sprintf("%v", why))
 		}
 	}
 	if len(awaited) > 0 {
@@ -93,22 +93,22 @@ func successors(ctx context.Context, a *cli.App, pairs []string) (all []guardian
 }
 
 // awaitSuccessor takes an invitation as far as it can go now. It returns what is missing; empty once it is verified.
-func awaitSuccessor(ctx context.Context, a *cli.App, m invite.Machine, s *vault.Session, name string) (string, error) {
+func awaitSuccessor(ctx context.Context, a *cli.App, m invite.Machine, s *vault.Session, name string) (remedy.Remedy, error) {
 	i, err := guardians.InviteSuccessor(ctx, m, s, name)
 	if err != nil {
-		return "", guarding.Explain(err, guarding.InviteAgain(name))
+		return remedy.Remedy{}, guarding.Explain(err, guarding.InviteAgain(name))
 	}
 	switch guarding.WarnOfNodes(a, i.Progress); {
 	case i.State == invite.Verified:
-		return "", nil
+		return remedy.Remedy{}, nil
 	case i.State == invite.Waiting:
 		guarding.PrintLine(a, i)
-		return fmt.Sprintf("send this line to %s, who has until %s to run: holdfast guardian accept CODE", i.Name, typed.FormatTime(i.Expires)), nil
+		return remedy.Stepf("send this line to %s, who has until %s to run: %v", i.Name, typed.FormatTime(i.Expires), remedy.Command{"guardian", "accept", "CODE"}), nil
 	case !guarding.Asks(a):
 		return guarding.Standing(i), nil
 	}
 	_, err = guarding.Verify(ctx, a, m, name, "")
-	return "", err
+	return remedy.Remedy{}, err
 }
 
 // changeGuardians makes a change with new guardians, and says what has become of it.
@@ -135,8 +135,10 @@ func changeGuardians(ctx context.Context, a *cli.App, s *vault.Session, words se
 	others := slices.DeleteFunc(n.Undecided, func(name string) bool {
 		return slices.ContainsFunc(e.Replace, func(r guardians.Replacement) bool { return typed.Place(r.Old) == typed.Place(name) })
 	})
-	return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("ask %s to compare the new key with its owner, and to run: holdfast guardian approve %.8s; "+
-		"then run the same command again, which says when it is due; if too few can approve: %s", prose.Some(others), k.ID(), health.HintMove))
+	return exit.WithRemedy(err, exit.Forbidden,
+		remedy.Stepf("ask %s to compare the new key with its owner, and to run: %v; then run the same command again, which says when it is due",
+			prose.Some(others), remedy.Command{"guardian", "approve", fmt.Sprintf("%.8s", k.ID())}),
+		remedy.Stepf("if too few can approve: %v", health.HintMove()))
 }
 
 // explainGuardians adds the way on to a refused edit of the guardians.
@@ -144,19 +146,20 @@ func explainGuardians(err error) error {
 	taken, few := new(guardians.NameTakenError), new(guardians.TooFewError)
 	switch {
 	case errors.As(err, &taken):
-		return exit.WithHint(err, exit.Usage, "if that key is lost: "+guarding.ReplaceCommand(taken.Name)+
-			" (with a file, --replace-guardian NAME=FILE.pub); for another person, choose another name")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("if that key is lost: %v (with a file, --replace-guardian NAME=FILE.pub); for another person, choose another name",
+			guarding.ReplaceCommand(taken.Name)))
 	case errors.As(err, &few):
-		move := health.HintMove
+		move := health.HintMove()
 		for _, name := range slices.Concat(few.Lost, few.Left) {
-			move += " --guardian " + shell.Quote(name)
+			move = move.With("--guardian", name)
 		}
-		return exit.WithHint(err, exit.Forbidden, "only a new vault helps: run holdfast guardian invite NAME --again for each lost key, verify it, and then: "+move+
-			"; if the old key can still approve, name all new guardians instead: holdfast vault change --guardian NAME --phrase-file KIT")
+		return exit.WithRemedy(err, exit.Forbidden,
+			remedy.Stepf("only a new vault helps: run %v for each lost key, verify it, and then: %v", remedy.Command{"guardian", "invite", "NAME", "--again"}, move),
+			remedy.Stepf("name all new guardians instead: %v", remedy.Command{"vault", "change", "--guardian", "NAME", "--phrase-file", "KIT"}).When("if the old key can still approve"))
 	case errors.Is(err, guardians.ErrNoGuardian), errors.Is(err, guardians.ErrServes):
-		return exit.WithHint(err, exit.Usage, "holdfast guardian list shows the guardians")
+		return exit.WithRemedy(err, exit.Usage, remedy.Stepf("%v shows the guardians", remedy.Command{"guardian", "list"}))
 	case errors.Is(err, invite.ErrUnnoted):
-		return guarding.Explain(err, "")
+		return guarding.Explain(err, remedy.Remedy{})
 	}
 	return err
 }
@@ -165,7 +168,7 @@ func explainGuardians(err error) error {
 func sayAfterAppointment(ctx context.Context, a *cli.App, s *vault.Session) {
 	for _, n := range health.NoticesOf(s.Inspector.Ends(ctx)) {
 		if n[0].Kind == holders.EndDeparture {
-			a.Say("step 2 of 3 is done; keep the kit at hand for step 3: %s", n.Line(s.Replica.Charter()))
+			a.Say("step 2 of 3 is done; keep the kit at hand for step 3: %v", n.Line(s.Replica.Charter()))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/recovery/keptkit"
 	"holdfast/recovery/paper"
@@ -41,9 +42,9 @@ func afterHandover(a *cli.App, s *vault.Session, before ledger.Charter, silent [
 		return
 	}
 	if len(running) > 0 {
-		a.PrintSentence("keep " + prose.Some(running) + " running while the data moves; holdfast status says when it is no longer needed")
+		a.PrintSentence(a.Sprintf("keep %s running while the data moves; %v says when it is no longer needed", prose.Some(running), remedy.Command{"status"}))
 	} else {
-		a.PrintSentence("the other nodes rebuild the data of " + prose.Some(m.Seats) + "; holdfast status says when all is there")
+		a.PrintSentence(a.Sprintf("the other nodes rebuild the data of %s; %v says when all is there", prose.Some(m.Seats), remedy.Command{"status"}))
 	}
 	for _, file := range m.Renewed {
 		a.Printf("kit %s has the new addresses\n", cli.FileName(file))
@@ -63,7 +64,8 @@ func renewKit(a *cli.App, s *vault.Session, kitFile string, addresses []string) 
 	}
 	renewed, err := keptkit.Renew(files, s.Replica.Charter(), addresses)
 	if err != nil {
-		a.WarnAs(messages.WarnKitOutdated, "a file of the kit keeps the old addresses: %v; for a new page: holdfast vault paper --phrase-file KIT --page FILE", err)
+		a.WarnAs(messages.WarnKitOutdated, "a file of the kit keeps the old addresses: %v; for a new page: %v",
+			err, remedy.Command{"vault", "paper", "--phrase-file", "KIT", "--page", "FILE"})
 	}
 	return renewed
 }
@@ -80,17 +82,17 @@ func (r *following) adviseOnGrowth(plan follow.Plan) {
 		return seatWaits || getsNoSeat
 	})
 	if slow && !r.JSON && len(r.facts.Requested) == 0 {
-		r.PrintSentence(health.GrowthText(ch))
+		r.PrintSentence(r.Sprintf("%v", health.GrowthText(ch)))
 	}
 }
 
 // warnOfIdleHandover takes the number of operators outside the store that could have seats.
 func warnOfIdleHandover(a *cli.App, others int) {
-	next := health.HintCopy
+	next := health.HintCopy()
 	if others >= follow.EnoughOthers {
-		next = "move to a new vault with all operators: " + health.HintMove
+		next = remedy.Stepf("move to a new vault with all operators: %v", health.HintMove())
 	}
-	a.Warn("this handover protects nothing: the data would still be lost with the store's machine; to survive that, %s", next)
+	a.Warn("this handover protects nothing: the data would still be lost with the store's machine; to survive that, %v", next)
 }
 
 // reviewReplacements warns of a handover by --replace that protects nothing.
@@ -119,8 +121,8 @@ func silentMembers(s *vault.Session) (nodes []ident.PublicKey) {
 // adviseOnSilentSeat names the way to replace a seat whose store may be dead.
 func (r *following) adviseOnSilentSeat(plan follow.Plan) {
 	if seat, found := r.facts.SilentSeat(plan); found && !hasStore(r.session) {
-		r.Say("%s does not answer; if its machine is gone for good, vote for its removal with holdfast network remove %s, "+
-			"and then run this command again", seat.Name, seat.Key.Short())
+		r.Say("%s does not answer; if its machine is gone for good, vote for its removal with %v, and then run this command again",
+			seat.Name, remedy.Command{"network", "remove", seat.Key.Short()})
 	}
 }
 

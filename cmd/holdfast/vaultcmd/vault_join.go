@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/vaulttext"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
@@ -91,7 +92,8 @@ func writeRequest(a *cli.App, f joinFlags) error {
 		return nil
 	}
 	a.Printf("device %s %s\nrequest %s\n", f.device, key, cli.FileName(f.request))
-	a.Say("hand %s to the vault's owner, and the key by another route, for holdfast vault device add FILE --device KEY --rights RIGHTS --phrase-file KIT; next here: holdfast vault join --invite FILE", f.request)
+	a.Say("hand %s to the vault's owner, and the key by another route, for %v; next here: %v",
+		f.request, remedy.Command{"vault", "device", "add", "FILE", "--device", "KEY", "--rights", "RIGHTS", "--phrase-file", "KIT"}, remedy.Command{"vault", "join", "--invite", "FILE"})
 	return nil
 }
 

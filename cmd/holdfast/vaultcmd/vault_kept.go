@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/offsite/destination"
 	"holdfast/offsite/remote"
 	"holdfast/recovery/keptkit"
@@ -48,7 +49,7 @@ func showKept(a *cli.App, k keptkit.Kept) {
 	}
 	showPapers(a, printed)
 	a.Say("open it in a browser, print it, and keep it in another building")
-	a.Say("then take it off this machine: holdfast vault paper --printed")
+	a.Say("then take it off this machine: %v", remedy.Command{"vault", "paper", "--printed"})
 }
 
 // notePlaces takes the owner's word that the paper names all disks and copies.
@@ -95,7 +96,7 @@ func removeKept(ctx context.Context, a *cli.App) error {
 		a.Emit(kitRemovedMessage{prose.ListOf(k.Removable())})
 	case len(k.Files) == 0:
 		a.Printf("there is no kit to remove where setup has put it\n")
-		a.Say("to search for other copies: holdfast doctor")
+		a.Say("to search for other copies: %v", remedy.Command{"doctor"})
 	case len(k.Staying()) > 0:
 		a.PrintSentence(stayingKit(k.Staying()))
 	default:
@@ -111,8 +112,8 @@ func stayingKit(files []string) string {
 
 func askAndRemove(ctx context.Context, a *cli.App, k keptkit.Kept) error {
 	if !a.CanAsk() {
-		return exit.WithHint(errors.New("the kit was not removed, because words from your copy must be typed first"), exit.Usage,
-			"run the same command on a terminal, or use the page: holdfast ui")
+		return exit.WithRemedy(errors.New("the kit was not removed, because words from your copy must be typed first"), exit.Usage,
+			remedy.Stepf("run the same command on a terminal, or use the page: %v", remedy.Command{"ui"}))
 	}
 	cli.Writef(a.Err, "type three words from your copy of the kit, not from a file on this machine\n")
 	for _, file := range k.Removable() {

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/recovery/keptkit"
 	"holdfast/recovery/paper"
@@ -169,7 +170,7 @@ func firstPapers(a *cli.App, l paper.Language, kitFile string, kit local.Kit, p 
 		err = l.WriteKit(page, kit, people)
 	}
 	if err != nil {
-		a.Warn("no page for printing was written for this vault: %v; make it with holdfast vault paper --phrase-file KIT --page FILE", err)
+		a.Warn("no page for printing was written for this vault: %v; make it with %v", err, remedy.Command{"vault", "paper", "--phrase-file", "KIT", "--page", "FILE"})
 		return papers{}
 	}
 	return papers{page, writeCards(a, l, page, kit, people)}

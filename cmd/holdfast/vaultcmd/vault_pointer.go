@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/remedy"
 	"holdfast/vault/replica/lookup"
 	"holdfast/vault/replica/pointer"
 )
@@ -41,7 +42,7 @@ func vaultPointer(a *cli.App) *cobra.Command {
 			for _, addr := range p.Addrs {
 				a.Say("it names %s", addr)
 			}
-			return a.Written(nil, "free disk space and run the same command again")
+			return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 		},
 	}
 	c.Flags().StringVar(&phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/charters"
 )
 
@@ -21,9 +22,9 @@ func rescueWaits(out charters.Changed) []string {
 	if len(ch.Guardians) == 0 {
 		who = "there are no guardians to approve it"
 	}
-	sure := "nothing that was acknowledged can be left out"
+	sure := remedy.Stepf("nothing that was acknowledged can be left out")
 	if !r.Certain {
-		sure = "nothing that was acknowledged is left out, unless members hide it: compare holdfast snapshots afterwards"
+		sure = remedy.Stepf("nothing that was acknowledged is left out, unless members hide it: compare %v afterwards", remedy.Command{"snapshots"})
 	}
 	return []string{
 		fmt.Sprintf("%s have lost their votes, and the other %d members are not a quorum: this is a rescue", strings.Join(slices.Sorted(slices.Values(r.Lost)), ", "), r.Kept),

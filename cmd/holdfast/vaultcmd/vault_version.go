@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -33,12 +34,13 @@ func versionHint(err error) error {
 	case errors.Is(err, charters.ErrNotFollowing):
 		return exit.WithHint(err, exit.Usage, "add --follow-network to the command")
 	case errors.Is(err, charters.ErrOldGuardian):
-		return exit.WithHint(err, exit.Forbidden, "each of them updates holdfast and runs holdfast guardian confirm; then run the same command again")
+		return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("each of them updates holdfast and runs %v; then run the same command again", remedy.Command{"guardian", "confirm"}))
 	case errors.Is(err, charters.ErrOldDevice):
-		return exit.WithHint(err, exit.Forbidden, "update holdfast on each of them and make a backup there, then run the same command again; "+
-			"holdfast vault device revoke NAME --phrase-file KIT removes a device that is gone")
+		return exit.WithRemedy(err, exit.Forbidden,
+			remedy.Stepf("update holdfast on each of them and make a backup there, then run the same command again; %v removes a device that is gone",
+				remedy.Command{"vault", "device", "revoke", "NAME", "--phrase-file", "KIT"}))
 	case errors.Is(err, charters.ErrOldProgram):
-		return cli.OrReplace(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; {command}, or --remove-operator, takes an operator out of the vault")
+		return cli.OrReplace(err, exit.Forbidden, "ask their operators to update holdfast, then run the same command again; "+remedy.Here+", or --remove-operator, takes an operator out of the vault")
 	}
 	return err
 }
@@ -55,32 +57,34 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 	err = cli.Waiting{Err: err, Text: fmt.Sprintf("the change is pending: request %.8s; %s", k.ID(), newstext.WaitsFor(k, s.Replica.Charter()))}
 	switch due, cools := k.CoolsUntil(s.Replica.Charter()); {
 	case cools && k.State == ledger.StateCooling && out.Needs != ledger.NeedsCooling:
-		return exit.WithHint(err, exit.Forbidden, "run the same command again on "+typed.FormatTime(due)+"; "+newstext.Veto(k, s.Replica.Charter()))
+		return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("run the same command again on %s; %v", typed.FormatTime(due), newstext.Veto(k, s.Replica.Charter())))
 	case out.Needs == ledger.NeedsCooling:
-		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again after the cooling-off, or as soon as each guardian has updated holdfast and run: "+
-			"holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", out.Charter.ID()))
+		return exit.WithRemedy(err, exit.Forbidden,
+			remedy.Stepf("run the same command again after the cooling-off, or as soon as each guardian has updated holdfast and run: %v",
+				remedy.Command{"guardian", "confirm", "--key", "FILE", "--vault", out.Charter.ID().String(), "--bootstrap", "ADDR"}))
 	case out.Needs == ledger.NeedsApprovals:
 		who := fmt.Sprintf("%d guardians have", out.Charter.Threshold)
 		if missing := k.Next(s.Replica.Charter()).Missing; missing > 0 && len(k.Approvals) > 0 {
 			who = prose.Plural(missing, "more guardian") + prose.Mark(missing == 1, " has") + prose.Mark(missing > 1, " have")
 		}
-		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again as soon as %s run: holdfast guardian approve %.8s --key FILE --vault %s --bootstrap ADDR",
-			who, out.Request.Hex(), out.Charter.ID()))
+		return exit.WithRemedy(err, exit.Forbidden,
+			remedy.Stepf("run the same command again as soon as %s run: %v",
+				who, remedy.Command{"guardian", "approve", fmt.Sprintf("%.8s", out.Request.Hex()), "--key", "FILE", "--vault", out.Charter.ID().String(), "--bootstrap", "ADDR"}))
 	}
-	return exit.WithHint(err, exit.Forbidden, "run the same command again when the request has passed; "+newstext.WhoMayVeto(k, s.Replica.Charter()))
+	return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("run the same command again when the request has passed; %v", newstext.WhoMayVeto(k, s.Replica.Charter())))
 }
 
 // versionSettings says in one line which version a charter has, and what it sets.
-func versionSettings(a *cli.App, c ledger.Charter) string {
+func versionSettings(a *cli.App, c ledger.Charter) remedy.Remedy {
 	name := a.OutWords("charter version", "rules of version")
 	if !c.Upgraded() {
-		return name + " 1: no holds and no guarded membership; to get them: holdfast vault change --upgrade --phrase-file KIT"
+		return remedy.Stepf("%s 1: no holds and no guarded membership; to get them: %v", name, remedy.Command{"vault", "change", "--upgrade", "--phrase-file", "KIT"})
 	}
 	guarded := "off"
 	if c.GuardedMembers {
 		guarded = "on"
 	}
-	return fmt.Sprintf("%s %d   %s   guarded membership is %s", name, c.V, newstext.StrictHoldsText(c), guarded)
+	return remedy.Stepf("%s %d   %s   guarded membership is %s", name, c.V, newstext.StrictHoldsText(c), guarded)
 }
 
 // printFollowing says whom a vault that follows its operators may take in.

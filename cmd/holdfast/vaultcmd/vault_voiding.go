@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/deletion/requests"
@@ -41,8 +42,8 @@ func (v *voiding) ReviewVoiding(ctx context.Context, open []requests.Case) (aske
 		if wanted := newstext.Wanted(k, v.session.Replica.Charter()); len(wanted) > 0 {
 			subject += ": " + prose.Cut(strings.Join(wanted, ", "), 160)
 		}
-		v.app.WarnAs(messages.WarnRequestVoided, "this voids request %.8s (%s); its approvals and waiting time are lost; to ask again, %s", k.ID(), subject, charters.AskAgain(k))
-		v.told = append(v.told, messages.Voided{Request: k.ID(), Kind: k.Request.Kind, Subject: subject, Approvals: len(k.Approvals), Again: charters.AskAgain(k)})
+		v.app.WarnAs(messages.WarnRequestVoided, "this voids request %.8s (%s); its approvals and waiting time are lost; to ask again, %v", k.ID(), subject, charters.AskAgain(k))
+		v.told = append(v.told, messages.Voided{Request: k.ID(), Kind: k.Request.Kind, Subject: subject, Approvals: len(k.Approvals), Again: v.app.Sprintf("%v", charters.AskAgain(k))})
 	}
 	if !v.asks {
 		return false, nil
@@ -50,7 +51,8 @@ func (v *voiding) ReviewVoiding(ctx context.Context, open []requests.Case) (aske
 	cli.Writef(v.app.Err, "go on, and void %s? [y/N] ", prose.Plural(len(open), "request"))
 	line, _ := v.app.ReadKeys(ctx, 0) // no answer is no
 	if !isYes(string(line)) {
-		return true, exit.WithHint(charters.ErrKeepsRequests, exit.Failed, "complete or veto them, then run the same command again; holdfast release list shows what they wait for")
+		return true, exit.WithRemedy(charters.ErrKeepsRequests, exit.Failed,
+			remedy.Stepf("complete or veto them, then run the same command again; %v shows what they wait for", remedy.Command{"release", "list"}))
 	}
 	return true, nil
 }

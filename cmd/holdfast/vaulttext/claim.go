@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
 	"holdfast/vault"
@@ -35,16 +36,16 @@ func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed,
 	access.HintsAbout(a, got.Profile)
 	a.WarnStanding(got.Standing)
 	PrintClaimed(a, got, has, rights, messageType)
-	next := "holdfast snapshots, holdfast restore latest --target DIR"
+	next := remedy.Stepf("%v, %v", remedy.Command{"snapshots"}, remedy.Command{"restore", "latest", "--target", "DIR"})
 	switch {
 	case !rights.CanRead():
-		next = "holdfast backup PATH"
+		next = remedy.Command{"backup", "PATH"}.Step()
 	case s.Catalog.OnlyBuckets():
-		next = snaps.HintRestoreBucket
+		next = snaps.HintRestoreBucket().Step()
 	case !rights.CanAppend(): // it has no snapshots of its own
-		next = "holdfast snapshots, holdfast restore latest --all-hosts --target DIR"
+		next = remedy.Stepf("%v, %v", remedy.Command{"snapshots"}, remedy.Command{"restore", "latest", "--all-hosts", "--target", "DIR"})
 	}
-	a.Say("this machine has rights %q; next: %s", rights, next)
+	a.Say("this machine has rights %q; next: %v", rights, next)
 	return nil
 }
 
@@ -73,18 +74,18 @@ func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
 	}
 	a.Printf("%s: %s\n", prose.Plural(len(names), "bucket"), prose.Some(names))
 	if i := slices.IndexFunc(names, func(name string) bool { return name != roots.Bucket }); i >= 0 {
-		a.Say("to get a bucket's objects as files: holdfast restore --bucket %s --target DIR", names[i])
+		a.Say("to get a bucket's objects as files: %v", remedy.Command{"restore", "--bucket", names[i], "--target", "DIR"})
 	}
 	if slices.Contains(names, roots.Bucket) {
-		a.Say("holdfast ipfs pins lists the IPFS roots; to get one: holdfast export car CID --output FILE")
+		a.Say("%v lists the IPFS roots; to get one: %v", remedy.Command{"ipfs", "pins"}, remedy.Command{"export", "car", "CID", "--output", "FILE"})
 	}
 	if rights.CanWriteBuckets() {
-		a.Say("to replace their gateway with this machine: holdfast serve s3 --take-over --phrase-file KIT")
+		a.Say("to replace their gateway with this machine: %v", remedy.Command{"serve", "s3", "--take-over", "--phrase-file", "KIT"})
 		return
 	}
-	a.Say("to serve them for reading: holdfast serve s3 --read-only")
-	a.Say("to replace their gateway with this machine: holdfast vault join --name gateway --rights gateway --phrase-file KIT")
-	a.Say("and then: holdfast serve s3 --vault gateway --take-over --phrase-file KIT")
+	a.Say("to serve them for reading: %v", remedy.Command{"serve", "s3", "--read-only"})
+	a.Say("to replace their gateway with this machine: %v", remedy.Command{"vault", "join", "--name", "gateway", "--rights", "gateway", "--phrase-file", "KIT"})
+	a.Say("and then: %v", remedy.Command{"serve", "s3", "--vault", "gateway", "--take-over", "--phrase-file", "KIT"})
 }
 
 // Content is what a vault holds.
@@ -115,7 +116,7 @@ func ContentOf(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standi
 func (c Content) OnlySnapshots() {
 	for kind, how := range map[datakind.Kind]string{
 		datakind.Objects:        "holdfast snapshots --objects lists them, and holdfast get CID gets one",
-		datakind.BucketObjects:  "to get them: " + snaps.HintRestoreBucket,
+		datakind.BucketObjects:  "to get them: " + snaps.HintRestoreBucket().String(),
 		datakind.LockedVersions: "to get them: holdfast restore --bucket NAME --versions locked --target DIR",
 		datakind.IPFSRoots:      "to get one: holdfast export car CID --output FILE",
 	} {

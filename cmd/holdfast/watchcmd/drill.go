@@ -21,6 +21,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/recovery/drill"
 	"holdfast/vault/catalog"
@@ -254,9 +255,9 @@ func awaitNetwork(ctx context.Context, a *cli.App, d drill.Drill, limit time.Dur
 func drillRefused(err error) error {
 	switch {
 	case errors.Is(err, drillbook.ErrNoRoom):
-		return exit.WithHint(err, exit.Failed, "repeat the failed drills, or end their alarms with holdfast drill dismiss")
+		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("repeat the failed drills, or end their alarms with %v", remedy.Command{"drill", "dismiss"}))
 	case errors.Is(err, local.ErrBusy):
-		return exit.WithHint(errors.New("another drill of this vault is running on this machine"), exit.Busy, exit.Explain(err).Hint)
+		return exit.WithRemedy(errors.New("another drill of this vault is running on this machine"), exit.Busy, exit.Explain(err).Hint...)
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/ledger"
 	"holdfast/recovery/drill"
@@ -114,7 +115,8 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 		return err
 	}
 	if err := with.Replace(ctx, t); err != nil {
-		a.Warn("the schedule stays, and raises an alarm unless a drill runs within %s; holdfast drill remove ends it", prose.FormatSpan(drillbook.Grace))
+		a.Warn("the schedule stays, and raises an alarm unless a drill runs within %s; %v ends it",
+			prose.FormatSpan(drillbook.Grace), remedy.Command{"drill", "remove"})
 		return err
 	}
 	if a.JSON {
@@ -128,9 +130,9 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 func testDrillRoutes(ctx context.Context, a *cli.App, d drill.Drill, config configFile) {
 	routes := unattended.RoutesOf(config.setup(a))
 	if len(routes) == 0 {
-		a.Say("next: a [notify] table in %s, or holdfast watch install, to be told of failures", jobs.FileName)
+		a.Say("next: a [notify] table in %s, or %v, to be told of failures", jobs.FileName, remedy.Command{"watch", "install"})
 	}
-	unattended.TestInstalled(ctx, a, routes, unattended.TestMessage(d.Profile.Vault.String(), ""), "holdfast watch test")
+	unattended.TestInstalled(ctx, a, routes, unattended.TestMessage(d.Profile.Vault.String(), ""), a.Sprintf("%v", remedy.Command{"watch", "test"}))
 }
 
 // EnsureDrill installs a weekly drill of the vault that --vault names, unless it has a timer for drills.

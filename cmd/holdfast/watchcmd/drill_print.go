@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
 	"holdfast/internal/prose"
-	"holdfast/internal/system/shell"
+	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/recovery/drill"
 	"holdfast/snapshot"
@@ -26,9 +26,9 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		a.WarnStanding(out.Standing)
 	}
 	if store := a.Situation(); len(out.Failing) > 0 && store.Alone {
-		a.Warn("some spare data could not be read from %s; holdfast status shows the margin", prose.Some(store.Holding(out.Failing...).Paths()))
+		a.Warn("some spare data could not be read from %s; %v shows the margin", prose.Some(store.Holding(out.Failing...).Paths()), remedy.Command{"status"})
 	} else if len(out.Failing) > 0 {
-		a.Warn("shards were not sent by %s; holdfast status shows the margin", strings.Join(out.Failing, ", "))
+		a.Warn("shards were not sent by %s; %v shows the margin", strings.Join(out.Failing, ", "), remedy.Command{"status"})
 	}
 	if out.NotEntered != nil {
 		a.Warn("the report is not in the %s: %v", a.ErrTerms("ledger", "vault"), out.NotEntered)
@@ -142,12 +142,12 @@ func drillMessageOf(plan drill.Plan, out drill.Outcome) drillMessage {
 	return m
 }
 
-func damagedDatabaseHint(e *drill.DatabaseError) string {
+func damagedDatabaseHint(e *drill.DatabaseError) remedy.Remedy {
 	const cause = "the database was damaged when it was backed up; "
 	if e.Sound == "" {
-		return cause + "no sound one was found in an earlier snapshot, so repair it; its versions: holdfast history " + shell.Quote(e.Path)
+		return remedy.Stepf("%sno sound one was found in an earlier snapshot, so repair it; its versions: %v", cause, remedy.Command{"history", e.Path})
 	}
-	return cause + "to get it from an earlier snapshot: holdfast restore " + shell.Quote(e.Sound[:8]+":"+e.Path) + " --target restored"
+	return remedy.Stepf("%sto get it from an earlier snapshot: %v", cause, remedy.Command{"restore", e.Sound[:8] + ":" + e.Path, "--target", "restored"})
 }
 
 // drillError gives a failed drill its exit code and hint, where those of a restore do not fit.
@@ -159,7 +159,7 @@ func drillError(out drill.Outcome, err error) error {
 	var damaged *drill.DatabaseError
 	switch {
 	case errors.As(err, &damaged):
-		return exit.WithHint(err, exit.Integrity, damagedDatabaseHint(damaged))
+		return exit.WithRemedy(err, exit.Integrity, damagedDatabaseHint(damaged))
 	case errors.Is(err, snapshot.ErrFull):
 		return exit.WithHint(err, exit.Full, "choose a --scratch folder with more room, and run the drill again")
 	case out.Result == ledger.DrillScratch:
@@ -169,7 +169,7 @@ func drillError(out drill.Outcome, err error) error {
 	case out.Result == ledger.DrillCommand:
 		return exit.WithHint(err, exit.Failed, "the files were restored, and the command rejected them; see its output above")
 	case out.Result == ledger.DrillData && exit.Explain(err).Exit == exit.Failed:
-		return exit.WithHint(err, exit.Integrity, "run holdfast check --read-data")
+		return exit.WithRemedy(err, exit.Integrity, remedy.Stepf("run %v", remedy.Command{"check", "--read-data"}))
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/lossalarm"
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/snapshot/loss"
 	"holdfast/vault"
 	"holdfast/vault/buckets/bucketview"
@@ -60,16 +61,17 @@ func listLosses(ctx context.Context, a *cli.App) error {
 	all, book.Always, err = append(all, own.Each()...), append(book.Always, own.Always...), errors.Join(err, noOwn)
 	for _, c := range all {
 		if a.JSON {
+			c = c.Each(a.Hints.Complete)
 			a.Emit(lossMessage{string(c.Kind), c.Key, string(c.Severity), c.Subject, c.Next})
 		} else {
-			a.Printf("%s\n  next: %s\n", c.Subject, c.Next)
+			a.Printf("%s\n  next: %v\n", c.Subject, c.Plan())
 		}
 	}
 	if len(all) == 0 && err == nil {
 		a.Say("no loss waits for you")
 	}
 	for _, name := range book.Always {
-		a.Say("losses are always accepted for %s; to end that: holdfast loss watch %s", bucketWords(name), lossalarm.BucketFlag(name))
+		a.Say("losses are always accepted for %s; to end that: %v", bucketWords(name), remedy.Command{"loss", "watch"}.With(lossalarm.BucketFlag(name)...))
 	}
 	for _, lessons := range []map[string]loss.Lessons{book.Lessons, own.Lessons} {
 		for _, name := range slices.Sorted(maps.Keys(lessons)) {

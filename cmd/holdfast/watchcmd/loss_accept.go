@@ -20,6 +20,7 @@ import (
 	"holdfast/health/lossalarm"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault"
@@ -101,13 +102,13 @@ func (d *decision) check(args []string) error {
 	namesBucket := len(args) == 0 && !d.allBuckets && !d.foreign
 	switch {
 	case named != 1:
-		return exit.WithHint(errors.New("name one snapshot, one bucket or the pins"), exit.Usage, "holdfast loss list shows the command for each loss")
+		return exit.WithRemedy(errors.New("name one snapshot, one bucket or the pins"), exit.Usage, remedy.Stepf("%v shows the command for each loss", remedy.Command{"loss", "list"}))
 	case d.only != "" && d.foreign:
 		return exit.Usagef("--only names a loss; to accept one snapshot, name it in place of --foreign")
 	case d.always && (d.allBuckets || d.foreign):
 		return exit.Usagef("--always needs one source, one bucket or the pins")
 	case namesBucket && !bucket.ValidName(d.bucket) && !bucket.Internal(d.bucket):
-		return exit.WithHint(fmt.Errorf("%q is not the name of a bucket", d.bucket), exit.Usage, "holdfast bucket list shows the buckets")
+		return exit.WithRemedy(fmt.Errorf("%q is not the name of a bucket", d.bucket), exit.Usage, remedy.Stepf("%v shows the buckets", remedy.Command{"bucket", "list"}))
 	}
 	return nil
 }

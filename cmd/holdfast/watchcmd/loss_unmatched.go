@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/gateway"
+	"holdfast/internal/remedy"
 )
 
 // lookTime is how long a decision, which is saved by then, waits for the buckets.
@@ -23,6 +24,6 @@ func warnIfNoBucket(ctx context.Context, a *cli.App, name string) {
 		return err
 	})
 	if errors.Is(err, bucket.ErrNoBucket) {
-		a.Warn("this matches nothing now: there is no bucket %s; see holdfast bucket list", name)
+		a.Warn("this matches nothing now: there is no bucket %s; see %v", name, remedy.Command{"bucket", "list"})
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault"
 	"holdfast/vault/news"
 )
@@ -48,7 +49,7 @@ func NewsCommand(a *cli.App) *cobra.Command {
 				return s.News.Seen(list)
 			}
 			if len(list) > 0 && !all {
-				a.Say("next: holdfast news --seen, after you have read the news")
+				a.Say("next: %v, after you have read the news", remedy.Command{"news", "--seen"})
 			}
 			return nil
 		},
@@ -66,7 +67,7 @@ func printNews(a *cli.App, s *vault.Session, list []news.News, complete bool) {
 	}
 	isTerminal := cli.Terminal(a.Out)
 	for _, line := range announce.LinesFor(a, isTerminal, s, list) {
-		text := a.Hints.Complete(line.Text)
+		text := a.Sprintf("%v", line.Text)
 		if announce.IsForPerson(a, isTerminal) {
 			a.PrintFolded("  ", announce.NewsTime(line.News)+"  "+announce.Plain(text))
 		} else {
@@ -82,7 +83,7 @@ func printNews(a *cli.App, s *vault.Session, list []news.News, complete bool) {
 func emitNews(a *cli.App, voice newstext.Voice, list []news.News) {
 	plain := map[string]string{}
 	for _, line := range voice.Lines(list) {
-		plain[line.ID] = announce.Plain(line.Text)
+		plain[line.ID] = announce.Plain(line.Text.String())
 	}
 	for _, n := range list {
 		m := announce.MessageOf(n)

@@ -18,10 +18,12 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health"
+	"holdfast/health/newstext"
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/news"
 )
 
@@ -97,7 +99,7 @@ func WatchCommand(a *cli.App) *cobra.Command {
 // watcher looks at one vault.
 type watcher struct {
 	*cli.App
-	where  string // the flags with which a guardian's command finds the vault on any machine
+	where  []string // the flags with which a guardian's command finds the vault on any machine
 	tell   notify.Config
 	config *configFile // whose [notify] is used; nil if the flags name a route
 	vault  ident.CID
@@ -271,21 +273,23 @@ func undelivered(failed error) error {
 // message is what is passed on. Its reader may have to act from a machine that does not know the vault.
 func (w *watcher) message(f health.Facts, n news.News) forwardedMessage {
 	m := forwardedMessage{News: announce.MessageOf(n), Origin: unattended.OriginOf(w.vault.String())}
-	m.Message, m.text = w.withAdvice(n, m.Message), w.withAdvice(n, f.Voice().Text(n))
+	m.Message, m.text = w.withAdvice(n, newstext.Voice{}.Text(n)), w.withAdvice(n, f.Voice().Text(n))
 	return m
 }
 
-func (w *watcher) withAdvice(n news.News, text string) string {
-	if n.Open && n.Case != nil && len(n.Charter.Guardians) > 0 {
-		text = w.forAnyMachine(text)
+func (w *watcher) withAdvice(n news.News, text remedy.Remedy) string {
+	isOpen := n.Open && n.Case != nil
+	if isOpen && len(n.Charter.Guardians) > 0 {
+		text = text.Each(w.forAnyMachine)
 	}
-	if n.Kind == news.NewsEnrolled || n.Kind == news.NewsRequest && n.Open && n.Case != nil && n.Case.Request.By == n.Charter.Owner {
-		text += "; that took the recovery words, so if the owner did not do it, they are stolen, and the way out is: " + health.HintMove
+	isOwnersRequest := isOpen && n.Kind == news.NewsRequest && n.Case.Request.By == n.Charter.Owner
+	if n.Kind == news.NewsEnrolled || isOwnersRequest {
+		text = text.Then("; that took the recovery words, so if the owner did not do it, they are stolen, and the way out is: %v", health.HintMove())
 	}
 	if n.Kind == news.NewsBacklog {
-		text += "; list the requests: holdfast guardian requests" + w.where
+		text = text.Then("; list the requests: %v", remedy.Command{"guardian", "requests"}.With(w.where...))
 	}
-	return w.Hints.Complete(text)
+	return w.Sprintf("%v", text)
 }
 
 func (w *watcher) print(n news.News, m forwardedMessage) {

@@ -39,7 +39,7 @@ func TestWatchSumsUpABacklog(t *testing.T) {
 	defer hook.Close()
 	var reported int64
 	w := &watcher{
-		App: &cli.App{Out: io.Discard, Err: io.Discard}, tell: notify.Config{Webhook: hook.URL}, where: " --vault V",
+		App: &cli.App{Out: io.Discard, Err: io.Discard}, tell: notify.Config{Webhook: hook.URL}, where: []string{"--vault", "V"},
 		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), now: time.Now,
 		look: func(context.Context) (health.Facts, error) {
 			drills := drillbook.Standing{Now: time.Now()}

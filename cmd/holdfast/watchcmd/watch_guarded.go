@@ -2,35 +2,32 @@ package watchcmd
 
 import (
 	"context"
-	"regexp"
 	"time"
 
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 )
 
-// guardiansCommand finds the commands in a message that a guardian signs with.
-var guardiansCommand = regexp.MustCompile(`\bholdfast\sguardian (approve|veto|undo) [0-9a-f]{8}\b`)
-
 // whereOf returns the flags with which a command finds a vault on any machine; none if this machine guards it.
-func whereOf(vault ident.CID, addrs []string) string {
+func whereOf(vault ident.CID, addrs []string) []string {
 	if _, err := access.Guarded(vault.String()); err == nil {
-		return ""
+		return nil
 	}
-	where := " --vault " + vault.String()
+	where := []string{"--vault", vault.String()}
 	for _, addr := range addrs[:min(len(addrs), 2)] {
-		where += " --bootstrap " + addr
+		where = append(where, "--bootstrap", addr)
 	}
 	return where
 }
 
-// forAnyMachine adds the key and the place to each of a guardian's commands in a text.
-func (w *watcher) forAnyMachine(text string) string {
-	if w.where == "" {
-		return text
+// forAnyMachine adds the key and the place to a guardian's command.
+func (w *watcher) forAnyMachine(c remedy.Command) remedy.Command {
+	if w.where == nil || c[0] != "guardian" {
+		return c
 	}
-	return guardiansCommand.ReplaceAllStringFunc(text, func(command string) string { return command + " --key FILE" + w.where })
+	return c.With("--key", "FILE").With(w.where...)
 }
 
 // watchEach runs watch for the one vault that is meant. Of a guardian's several it checks each in turn.

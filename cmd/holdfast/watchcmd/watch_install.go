@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/notify"
 	"holdfast/internal/pace"
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
@@ -88,8 +89,8 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 	testFirst := f.Tell.HasRoute() && unattended.IsInstalled(ctx, t) // a mistyped route must not replace one that works
 	if unattended.WarnUnkept(a, f.Tell.Exec); testFirst {
 		if err := unattended.SendTest(ctx, a, routes, test); err != nil {
-			return exit.WithHint(fmt.Errorf("the test message failed, so the earlier watch stays: %w", err), exit.Failed,
-				"correct the route and run the same command again; to install it anyway, first run holdfast watch remove")
+			return exit.WithRemedy(fmt.Errorf("the test message failed, so the earlier watch stays: %w", err), exit.Failed,
+				remedy.Stepf("correct the route and run the same command again; to install it anyway, first run %v", remedy.Command{"watch", "remove"}))
 		}
 	}
 	if err := with.Replace(ctx, t); err != nil {
@@ -162,7 +163,7 @@ func warnInterval(ctx context.Context, a *cli.App, f WatchFlags) {
 	window, err := reminderWindow(ctx, a, f.Place)
 	switch {
 	case err != nil:
-		a.Warn("cannot compare --every with the vault's waiting times: %v; test the watch with holdfast watch --once", err)
+		a.Warn("cannot compare --every with the vault's waiting times: %v; test the watch with %v", err, remedy.Command{"watch", "--once"})
 	case window > 0 && f.every >= window:
 		a.Warn("a check every %s can miss a reminder, which is due only in the last %s before a deadline; run this again with --every well below that",
 			prose.FormatSpan(f.every), prose.FormatSpan(window))

@@ -106,7 +106,7 @@ func ForwardEnds(ctx context.Context, a *cli.App, job string, vault ident.CID, r
 	}
 	return deliver(news.Watched(h, vault)+sharedEnds, ends, routes, func(r notify.Route, n news.News) error {
 		m := forwardedMessage{News: announce.MessageOf(n), Origin: unattended.OriginOf(vault.String()), Job: job}
-		m.Who, m.Message = m.Machine, m.Machine+": "+a.Hints.Complete(n.Text)
+		m.Who, m.Message = m.Machine, m.Machine+": "+a.Sprintf("%s%v", n.Text, n.Step)
 		return r.Send(ctx, m.wrapped())
 	})
 }

@@ -65,7 +65,7 @@ func FuzzAnswer(f *testing.F) {
 		}
 		r, err := a.report()
 		isKnown := r.Level == margin.Whole || r.Level.NeedsPerson()
-		isSound := isKnown && r.BackupsStopAfter >= 0 && r.BackupsStopAfter <= mostLosses && r.Mend.Command()[:9] == "holdfast "
+		isSound := isKnown && r.BackupsStopAfter >= 0 && r.BackupsStopAfter <= mostLosses && r.Mend.Command().BeginsWithCommand()
 		if err == nil && !isSound {
 			t.Fatalf("accepted %#v", r)
 		}

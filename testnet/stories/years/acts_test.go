@@ -145,7 +145,7 @@ func (n *network) allHandOver(h hint, first remedy.Remedy) *act {
 // the command that the owner takes from the words.
 func (n *network) byConcern(h hint, r remedy.Remedy) *act {
 	types := func(verb string, upkeep bool) *act {
-		if named := commandIn(r.Text, verb); named != nil {
+		if named := commandIn(h.Plan.String(), verb); named != nil {
 			return &act{func() { n.ownerTypes(named) }, upkeep}
 		}
 		return nil
@@ -164,13 +164,13 @@ func (n *network) byConcern(h hint, r remedy.Remedy) *act {
 			return types("loss accept", true)
 		}
 	case health.KitOutdated:
-		return &act{func() { n.printKit(commandIn(r.Text, "vault paper")) }, true}
+		return &act{func() { n.printKit(commandIn(h.Plan.String(), "vault paper")) }, true}
 	case health.KeysUnconfirmed:
-		if commandIn(r.Text, "guardian confirm") != nil {
+		if commandIn(h.Plan.String(), "guardian confirm") != nil {
 			return &act{n.confirmGuardians, true}
 		}
 	}
-	if r.Text == health.HintVerbose { // it only shows more
+	if slices.Equal(r.Command, health.HintVerbose()) { // it only shows more
 		return &act{}
 	}
 	return nil

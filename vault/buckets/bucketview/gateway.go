@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/shell"
@@ -97,8 +98,8 @@ func GatewayConcerns(h local.Home, name string, now time.Time) ([]concern.Concer
 	}
 	for i, c := range r.Concerns {
 		if r.Stopped {
-			r.Concerns[i].Next = "start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, " +
-				c.Next + ifGone(h, name)
+			r.Concerns[i] = r.Concerns[i].With(remedy.Stepf("start the gateway, which has stopped since, with %v", remedy.Command{"serve", "s3"}),
+				remedy.Stepf("%v%s", c.Plan(), ifGone(h, name)).When("if that is not enough"))
 		}
 	}
 	for _, l := range r.Lost {
@@ -119,11 +120,10 @@ func IdleGateway(h local.Home, name string, now time.Time) ([]concern.Concern, e
 	if r.Unheld.IsZero() || now.Sub(r.Unheld) <= mostUnheld || explained {
 		return nil, err
 	}
-	return []concern.Concern{{
+	return []concern.Concern{concern.Concern{
 		Kind: GatewayIdle, Severity: concern.Warning,
 		Subject: "locked objects have waited since " + typed.FormatTime(r.Unheld) + " for the gateway to make their holds at the nodes",
-		Next:    "start or restart the gateway with holdfast serve s3, and leave it running" + ifGone(h, name),
-	}}, nil
+	}.With(remedy.Stepf("start or restart the gateway with %v, and leave it running%s", remedy.Command{"serve", "s3"}, ifGone(h, name)))}, nil
 }
 
 func ifGone(h local.Home, name string) string {

@@ -9,6 +9,7 @@ import (
 	"holdfast/bucket/table"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/p2p/poll"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/content"
@@ -111,7 +112,7 @@ func (l *Ledger) newReader() *object.Reader {
 			}
 			options.Log.Warn("a node sent corrupt data; other shards are used", "node", node.String(), "shard", ref.String())
 			if _, again := named.LoadOrStore(node, true); !again && options.Serves { // a gateway shows only warnings
-				options.Warn(fmt.Sprintf("node %v sent corrupt data, so other nodes were read; next: holdfast check --read-data", node))
+				l.rep.Warn("node %v sent corrupt data, so other nodes were read; next: %v", node, remedy.Command{"check", "--read-data"})
 			}
 		},
 	})

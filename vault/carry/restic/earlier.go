@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"holdfast/internal/remedy"
 	"holdfast/snapshot"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
@@ -70,7 +71,7 @@ func (m *Import) judgeEarlier(ctx context.Context, s Snapshot, made catalog.Snap
 		m.To.Replica.Warn("restic's snapshot %s has to be imported again: data of its import %.8s is out of reach; if it stays so, forget that one afterwards", s.ID.Short(), made.ID())
 	default:
 		if rewritten {
-			m.To.Replica.Warn("restic's snapshot %s is present as %.8s, without the files that holdfast rewrite took out", s.ID.Short(), made.ID())
+			m.To.Replica.Warn("restic's snapshot %s is present as %.8s, without the files that %v took out", s.ID.Short(), made.ID(), remedy.Command{"rewrite"})
 		}
 		return Outcome{Snapshot: s, ID: made.ID(), Thin: thin}, err
 	}

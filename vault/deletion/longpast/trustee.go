@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/local"
 )
@@ -80,11 +81,11 @@ func (b *Book) Accept(r Rule) []concern.Concern {
 
 // Concerns returns the findings that are not accepted.
 func (b *Book) Concerns() (all []concern.Concern) {
-	const next = "have the owner check the writer, and restore what you need while it lasts; " +
-		"to end this alarm, run on this machine: holdfast hold list --accept"
+	next := remedy.Stepf("have the owner check the writer, and restore what you need while it lasts; to end this alarm, run on this machine: %v",
+		remedy.Command{"hold", "list", "--accept"})
 	for _, f := range b.Findings {
 		if !f.Accepted {
-			all = append(all, concern.Concern{Kind: TrusteeAlarm, Key: f.Key, Severity: concern.Critical, Subject: f.Text, Next: next})
+			all = append(all, concern.Concern{Kind: TrusteeAlarm, Key: f.Key, Severity: concern.Critical, Subject: f.Text}.With(next))
 		}
 	}
 	return all

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
@@ -232,9 +233,14 @@ func (k Case) alsoDeletedBy() (others []string) {
 
 // A member's consent to another release, or its vote for a snapshot, can keep it from signing an undo.
 // Without a certificate, both end with the charter.
-const renewFirst = "others have signed: repeat the undo in ten minutes; if that fails too, run holdfast vault change --renew --phrase-file KIT and repeat it"
+func renewFirst() remedy.Remedy {
+	return remedy.Stepf("others have signed: repeat the undo in ten minutes; if that fails too, run %v and repeat it",
+		remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"})
+}
 
-const renewToSign = "members have the undo but cannot sign it: run holdfast vault change --renew --phrase-file KIT and repeat it"
+func renewToSign() remedy.Remedy {
+	return remedy.Stepf("members have the undo but cannot sign it: run %v and repeat it", remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"})
+}
 
 // isHeldBack reports whether a quorum reports a release as undone.
 func isHeldBack(ctx context.Context, c poll.Council, release ident.CID) bool {
@@ -276,9 +282,9 @@ func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.P
 	if len(words) < c.Quorum() {
 		err := poll.TooFew(answers, len(words), c.Quorum())
 		if refused && len(words) > c.InForce.Faults() {
-			err = fmt.Errorf("%w; %s", err, renewFirst)
+			err = fmt.Errorf("%w; %s", err, renewFirst())
 		} else if refused && isHeldBack(ctx, c, release) {
-			err = fmt.Errorf("%w; %s", err, renewToSign)
+			err = fmt.Errorf("%w; %s", err, renewToSign())
 		}
 		return 0, err
 	}

@@ -1,4 +1,4 @@
-package cli
+package root
 
 import (
 	"regexp"
@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// NamedCommand is a command line inside a sentence.
-type NamedCommand struct {
+// namedCommand is a command line inside a sentence.
+type namedCommand struct {
 	Cmd   *cobra.Command // the root if no verb follows the program's name
 	Args  []string       // flags, their values and arguments
 	Next  string         // the word of the sentence that follows directly, if any
@@ -20,17 +20,17 @@ type NamedCommand struct {
 
 var programName = regexp.MustCompile(`(?:^|[\s(])(holdfast) `)
 
-// CommandsIn finds the command lines in a text. One ends at a punctuation mark, or before a word that
+// commandsIn finds the command lines in a text. One ends at a punctuation mark, or before a word that
 // is neither a flag, nor its value, nor looks like an argument.
-func CommandsIn(root *cobra.Command, text string) (all []NamedCommand) {
+func commandsIn(root *cobra.Command, text string) (all []namedCommand) {
 	for _, m := range programName.FindAllStringSubmatchIndex(text, -1) {
 		all = append(all, readCommand(root, text, m[2], m[3]))
 	}
 	return all
 }
 
-func readCommand(root *cobra.Command, text string, start, end int) NamedCommand {
-	c := NamedCommand{Cmd: root, Start: start, End: end}
+func readCommand(root *cobra.Command, text string, start, end int) namedCommand {
+	c := namedCommand{Cmd: root, Start: start, End: end}
 	for strings.HasPrefix(text[c.End:], " ") {
 		word := firstWord(text[c.End+1:])
 		after := text[c.End+1+len(word):]
@@ -61,7 +61,7 @@ func looksLikeArgument(word string) bool {
 }
 
 // needsValue reports whether the last word is a flag that takes the next one.
-func (c NamedCommand) needsValue() bool {
+func (c namedCommand) needsValue() bool {
 	if len(c.Args) == 0 {
 		return false
 	}
@@ -70,16 +70,7 @@ func (c NamedCommand) needsValue() bool {
 	return isFlag && f != nil && f.NoOptDefVal == ""
 }
 
-func (c NamedCommand) takesArguments() bool {
+func (c namedCommand) takesArguments() bool {
 	usage := strings.Fields(c.Cmd.Use)
 	return len(usage) > 1 && !strings.HasPrefix(usage[1], "-")
-}
-
-// VerbPath returns a command's words after the program's name, such as "vault device add".
-func VerbPath(c *cobra.Command) string { return strings.TrimPrefix(c.CommandPath(), "holdfast ") }
-
-// IsUnder reports whether a command is one of some, or below it.
-func IsUnder(c *cobra.Command, paths ...string) bool {
-	own := VerbPath(c) + " "
-	return slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(own, path+" ") })
 }
