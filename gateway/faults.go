@@ -43,7 +43,7 @@ type condition struct {
 	Status
 	now time.Time
 	spells
-	expires bool            // the charter has routine expiry
+	expires bool            // the charter has automatic expiry
 	store   situation.Store // zero while there is no trouble
 }
 

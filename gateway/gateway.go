@@ -85,7 +85,7 @@ type Gateway struct {
 	present  atomic.Pointer[bucketvault.Store]  // follows the writer while store shows the past; otherwise nil
 	why      atomic.Pointer[string]             // the store has not opened
 	strict   atomic.Int64                       // the charter's limit of strict holds, in nanoseconds
-	expires  atomic.Bool                        // the charter has routine expiry
+	expires  atomic.Bool                        // the charter has automatic expiry
 	lapse    atomic.Pointer[failure.LapseError] // nil while the device has its rights
 	stopping atomic.Bool
 

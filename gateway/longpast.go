@@ -24,7 +24,7 @@ func (c Config) holdBeforeStop(ctx context.Context, s *bucketvault.Store) {
 	ctx, cancel := context.WithTimeout(ctx, lastHoldTime)
 	defer cancel()
 	if _, err := bucketpast.Of(s).HoldLongPast(ctx); err != nil {
-		c.Options.Warn(fmt.Sprintf("the long past may lack this month, and the next gateway tries again: %v", err))
+		c.Options.Warn(fmt.Sprintf("this month's state may not be held, and the next gateway tries again: %v", err))
 	}
 }
 
@@ -42,10 +42,10 @@ func CompactHeld() Task[struct{}, tablestore.Compacted] {
 // checkLongPast reports what a trustee finds about the held states.
 func (g *Gateway) checkLongPast(ctx context.Context, s *bucketvault.Store) error {
 	t := bucketpast.Trustee{Store: s.Store, Vault: s.Vault, File: g.cfg.Home.TrusteePastFile(g.cfg.Name)}
-	return every(ctx, "check the long past", 5*time.Minute, func() {
+	return every(ctx, "check the monthly states", 5*time.Minute, func() {
 		found, err := t.Look(ctx)
 		if err != nil && ctx.Err() == nil {
-			g.warn("this gateway may forget what it expects of the long past: %v", err)
+			g.warn("this gateway may forget which monthly states it expects: %v", err)
 		}
 		g.report(longpast.TrusteeAlarm, found...)
 	}, bg.AtOnce())

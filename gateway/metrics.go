@@ -34,7 +34,7 @@ func newMeters(status func() Status, program string) *meters {
 	m.sent = counter("holdfast_s3_sent_bytes_total", "Bytes in the bodies of responses.")
 	m.aborted = counter("holdfast_s3_aborted_total", "Responses that were cut off after they had begun.")
 	m.expired = counter("holdfast_s3_expired_total", "Versions and uploads that lifecycle rules have removed.")
-	m.upkeepFailures = counter("holdfast_gateway_upkeep_failures_total", "Rounds of compaction, holds and routine expiry that have failed.")
+	m.upkeepFailures = counter("holdfast_gateway_upkeep_failures_total", "Rounds of compaction, holds and automatic expiry that have failed.")
 	m.requests = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_s3_requests_total", Help: "Finished requests."}, []string{"operation", "status"})
 	m.duration = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name: "holdfast_s3_request_duration_seconds", Help: "Time from a request's headers to the end of its response.", Buckets: prometheus.ExponentialBuckets(0.001, 4, 9),

@@ -139,11 +139,11 @@ func brief(cause string) string {
 	return failure.Shorten(prose.Gist(notify.Redact(cause)), mostCause)
 }
 
-// keep does the daily work on the buckets' past: compaction, holds for object lock, and routine expiry.
+// keep does the daily work on the buckets' past: compaction, holds for object lock, and automatic expiry.
 func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 	holds := &chore{kind: bucketview.GatewayHolds, severity: concern.Critical, undone: "new object locks may lack their holds at the nodes"}
 	expiry := &chore{kind: bucketview.GatewayExpiry, severity: concern.Warning, undone: "the space of deleted objects does not return"}
-	past := &chore{kind: bucketview.GatewayLongPast, severity: concern.Warning, undone: "the long past lacks this month"}
+	past := &chore{kind: bucketview.GatewayLongPast, severity: concern.Warning, undone: "this month's state is not held"}
 	keeper := bucketpast.Of(s)
 	keeper.Eager = g.cfg.Churn
 	keeper.Run(ctx, func(r bucketpast.Report, err error) {

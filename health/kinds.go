@@ -49,7 +49,7 @@ const (
 const (
 	WeakRelays      concern.Kind = "weak_relays"
 	SoleEntrance    concern.Kind = "sole_entrance" // the only open node has no host name
-	ExpiryOpen      concern.Kind = "expiry_open"   // a request for routine expiry
+	ExpiryOpen      concern.Kind = "expiry_open"   // a request for automatic expiry
 	KeysUnconfirmed concern.Kind = "keys_unconfirmed"
 	GuardiansUntold concern.Kind = "guardians_untold"
 	ZoneNeeded      concern.Kind = "zone_needed"

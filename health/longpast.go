@@ -19,7 +19,7 @@ import (
 
 // The concerns about the long past that the ledger shows.
 const (
-	LongPastOff     concern.Kind = "long_past_off"     // routine expiry runs without it
+	LongPastOff     concern.Kind = "long_past_off"     // automatic expiry runs without it
 	LongPastOverdue concern.Kind = "long_past_overdue" // a device has not held this month's first state
 )
 
@@ -63,7 +63,7 @@ func overdueBackups(ctx context.Context, s *vault.Session, survey *longpast.Surv
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(devices)) {
-		all = append(all, warning(LongPastOverdue, name, "machine "+name+" has not held this month's first snapshot for the long past",
+		all = append(all, warning(LongPastOverdue, name, "machine "+name+" has not held this month's first snapshot",
 			remedy.Stepf("update holdfast on that machine, and back up again")))
 	}
 	return all, nil
@@ -82,6 +82,6 @@ func (f *Facts) overdueBuckets(ctx context.Context, survey *longpast.Survey) ([]
 	if late, err := survey.Overdue(ctx, of); err != nil || !late {
 		return nil, err
 	}
-	subject := "the gateway on " + b.Writer + " has not held this month's first state for the long past"
+	subject := "the gateway on " + b.Writer + " has not held this month's first state"
 	return []concern.Concern{warning(LongPastOverdue, "/buckets", subject, remedy.Stepf("update holdfast on that machine, and restart the gateway"))}, nil
 }

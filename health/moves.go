@@ -123,7 +123,7 @@ func (f Facts) stepsBesideCopy(c holdings.Copy) remedy.Plan {
 	if f.Store.Alone {
 		return steps
 	}
-	return append(steps, remedy.Stepf("once the nodes have given this vault up, nothing can mend the copy; %v; %v", f.leavingStep(), oldvault.Eviction(f.Vault)))
+	return append(steps, remedy.Stepf("once the nodes have given this vault up, nothing can repair the copy; %v; %v", f.leavingStep(), oldvault.Eviction(f.Vault)))
 }
 
 // leavingStep is for an owner who may have no way to replace a member, so that one leaves without the vault.

@@ -20,7 +20,7 @@ func exposedObjects(ctx context.Context, s *vault.Session) ([]concern.Concern, e
 	}
 	c := concern.Concern{
 		Kind: ObjectsExposed, Severity: concern.Note,
-		Subject: fmt.Sprintf("routine expiry can delete %s with objects that were stored without a hold", prose.Plural(len(exposed), "snapshot")),
+		Subject: fmt.Sprintf("automatic expiry can delete %s with objects that were stored without a hold", prose.Plural(len(exposed), "snapshot")),
 	}.With(remedy.Stepf("run %v on a device with full rights", remedy.Command{"hold", "objects"}))
 	if !s.Replica.Charter().Upgraded() {
 		c = c.With(remedy.Stepf("run %v, and then %v", remedy.Command{"vault", "change", "--upgrade", "--phrase-file", "KIT"}, remedy.Command{"hold", "objects"}))

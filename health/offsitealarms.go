@@ -62,7 +62,7 @@ const AskedKey = "asked"
 
 func ofAsked(a destination.Asked) concern.Concern {
 	subject := "the gateway was asked for an off-site copy at " + destination.Settings{Address: a.Address}.Place() + ", and there is none yet" + prose.Mark(a.Failure != "", ": "+a.Failure)
-	return warning(OffsiteFailing, AskedKey, subject, remedy.Stepf("mend that, then: %v; to do without it: %v", hintCopyNow(), remedy.Command{"offsite", "remove", a.Address.String()}))
+	return warning(OffsiteFailing, AskedKey, subject, remedy.Stepf("fix that, then: %v; to do without it: %v", hintCopyNow(), remedy.Command{"offsite", "remove", a.Address.String()}))
 }
 
 // HintCopyAnew is the step for a folder that has lost its copy.
@@ -101,7 +101,7 @@ func ofTrouble(r destination.Record, t destination.Trouble, now time.Time) conce
 		if r.Full && r.Failure.Cause == destination.OtherCause {
 			return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, nextForNoRoom(r)...)
 		}
-		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, remedy.Stepf("mend that, then: %v", hintCopyNow()))
+		return warning(OffsiteFailing, r.ID, subject+" cannot be updated: "+r.Failure.Text, remedy.Stepf("fix that, then: %v", hintCopyNow()))
 	}
 	stale := absence(warning(OffsiteStale, r.ID, subject+staleText(r, now), hintCopyNow().Step()))
 	if r.Address.IsFolder() {

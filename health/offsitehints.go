@@ -37,7 +37,7 @@ func endOfHarm(r destination.Record) remedy.Remedy {
 	readAll := remedy.Command{"offsite", "run", "--read-all", r.Address.String()}
 	switch {
 	case r.Harm.Damaged == 0:
-		return remedy.Remedy{Kind: VerifyCopy, Text: "to mend the copy and end this alarm", Command: verify}
+		return remedy.Remedy{Kind: VerifyCopy, Text: "to repair the copy and end this alarm", Command: verify}
 	case r.Address.IsFolder():
 		return remedy.Remedy{Kind: ReadWholeCopy, Text: "its disk may be failing; a full read that finds no more damage ends this alarm", Command: readAll}
 	case r.Traced >= r.Harm.Damaged:

@@ -10,7 +10,7 @@ import (
 
 // WithoutDisks returns the alarms about timers and a profile's off-site copies. They need none of the store's disks.
 //
-// SPEC: `status` and the page report only the jobs, the timers and the off-site copies.
+// SPEC: `status` and the web UI report only the jobs, the timers and the off-site copies.
 func WithoutDisks(ctx context.Context, h local.Home, name string, now time.Time) ([]concern.Concern, error) {
 	var f Facts
 	f.readTimers(ctx, h)

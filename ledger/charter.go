@@ -96,7 +96,7 @@ type Guardian struct {
 
 // Expiry is what may be released without guardians: snapshots that are older than
 // After seconds, when there are Newer newer complete ones of the same lane and
-// source. The zero value is no routine expiry.
+// source. The zero value is no automatic expiry.
 type Expiry struct {
 	After int64 `cbor:"after"`
 	Newer int64 `cbor:"newer"`

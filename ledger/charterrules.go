@@ -125,7 +125,7 @@ func (c Charter) checkTimes() error {
 	case c.Cooling < int64(LeastCooling/time.Second) && !strings.HasPrefix(c.Network, "test-"):
 		return invalid(LabelCharter, "cooling-off of %d s outside a test network", c.Cooling)
 	case c.Expiry != Expiry{} && (c.Expiry.After < 1 || !validSeconds(c.Expiry.After) || c.Expiry.Newer < 0):
-		return invalid(LabelCharter, "routine expiry")
+		return invalid(LabelCharter, "automatic expiry")
 	}
 	return nil
 }

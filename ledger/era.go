@@ -3,7 +3,7 @@ package ledger
 import "holdfast/internal/ident"
 
 // Era numbers a run of charters. The owner's key alone can begin a new one, and make the snapshots
-// of that one worthless. So routine expiry counts only newer snapshots of a target's own era.
+// of that one worthless. So automatic expiry counts only newer snapshots of a target's own era.
 type Era int
 
 // Era returns the era of the newest charter.

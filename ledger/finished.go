@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/ident"
 )
 
-// Finished is what remains to be known of a routine expiry's release once it cannot be undone: which
+// Finished is what remains to be known of an automatic expiry's release once it cannot be undone: which
 // snapshots and segments are gone. A vault gains one with every expiry, so it is read in place.
 //
 // SPEC: finished = request charter clock t s *target *segment

@@ -15,7 +15,7 @@ const (
 	Append Rights = "append" // add, and read nothing
 	Read   Rights = "read"
 	Full   Rights = "full"
-	// Gateway reads everything. It adds, holds and requests routine expiry in its own lane, and has no other say.
+	// Gateway reads everything. It adds, holds and requests automatic expiry in its own lane, and has no other say.
 	Gateway Rights = "gateway"
 )
 

@@ -11,7 +11,7 @@ import (
 // MaxHoldTargets is how many snapshots one hold names. They fit into MaxEntry.
 const MaxHoldTargets = 64
 
-// Hold keeps snapshots until a date: from routine expiry, and if it is strict from every release. It
+// Hold keeps snapshots until a date: from automatic expiry, and if it is strict from every release. It
 // stands in the entry itself, so a reader needs no body. Nothing shortens or ends a hold.
 type Hold struct {
 	Targets []ident.CID `cbor:"targets"` // snapshot entries, sorted

@@ -116,7 +116,7 @@ func (c Case) progress(f Facts, override bool, now time.Time) (CaseState, string
 func (c Case) targets(f Facts, now time.Time) (CaseState, string) {
 	t := f.Terms
 	if c.request.Kind == RequestExpiry && t.Expiry == (Expiry{}) {
-		return StateRetained, "the rules do not allow routine expiry"
+		return StateRetained, "the rules do not allow automatic expiry"
 	}
 	targets := f.Targets()
 	if len(targets) != len(c.request.Targets) {

@@ -131,9 +131,9 @@ func lowersTimes(prev, next Charter) []string {
 	switch {
 	case next.Expiry == Expiry{}:
 	case prev.Expiry == Expiry{}:
-		why = append(why, "routine expiry is introduced")
+		why = append(why, "automatic expiry is introduced")
 	case next.Expiry.After < prev.Expiry.After || next.Expiry.Newer < prev.Expiry.Newer:
-		why = append(why, "routine expiry is widened")
+		why = append(why, "automatic expiry is widened")
 	}
 	return why
 }

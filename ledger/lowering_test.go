@@ -82,8 +82,8 @@ func TestLowers(t *testing.T) {
 		{"cooling-off lowered", 4, func(c *ledger.Charter) { c.Cooling-- }, "the cooling-off is"},
 		{"trash lowered", 4, func(c *ledger.Charter) { c.Trash-- }, "the time in the trash is"},
 		{"all times raised", 4, func(c *ledger.Charter) { c.Retention++; c.Cooling++; c.Trash++ }, ""},
-		{"expiry earlier", 4, func(c *ledger.Charter) { c.Expiry.After-- }, "routine expiry is widened"},
-		{"expiry with fewer newer ones", 4, func(c *ledger.Charter) { c.Expiry.Newer-- }, "routine expiry is widened"},
+		{"expiry earlier", 4, func(c *ledger.Charter) { c.Expiry.After-- }, "automatic expiry is widened"},
+		{"expiry with fewer newer ones", 4, func(c *ledger.Charter) { c.Expiry.Newer-- }, "automatic expiry is widened"},
 		{"expiry narrowed", 4, func(c *ledger.Charter) { c.Expiry.After++; c.Expiry.Newer++ }, ""},
 		{"expiry ended", 4, func(c *ledger.Charter) { c.Expiry = ledger.Expiry{} }, ""},
 		{"less redundant code", 8, func(c *ledger.Charter) { c.Code.N-- }, "survives the loss of 3 shards instead of 4"},
@@ -110,7 +110,7 @@ func TestLowers(t *testing.T) {
 func TestLowersByNewExpiry(t *testing.T) {
 	prev, next := guardedOf(4), guardedOf(4)
 	prev.Expiry = ledger.Expiry{}
-	if why := ledger.Lowers(prev, prev, next); len(why) != 1 || why[0] != "routine expiry is introduced" {
+	if why := ledger.Lowers(prev, prev, next); len(why) != 1 || why[0] != "automatic expiry is introduced" {
 		t.Errorf("lowers %q", why)
 	}
 }

@@ -42,7 +42,7 @@ func CheckAsker(v GrantView, r Request, now time.Time) error {
 // SPEC: A gateway device may request only expiry, and only of its own lane.
 func checkGateway(v GrantView, r Request, g Grant, now time.Time) error {
 	if r.Kind != RequestExpiry {
-		return fmt.Errorf("%w: a gateway can request only routine expiry", ErrForbidden)
+		return fmt.Errorf("%w: a gateway can request only automatic expiry", ErrForbidden)
 	}
 	if lanes, ok := v.(HoldView); ok {
 		for _, target := range r.Targets {

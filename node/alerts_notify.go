@@ -79,8 +79,7 @@ func newNotifier(dir string, c notify.Config, keys identity.Keyring) (*notifier,
 		return nil, nil
 	}
 	dir, err := filepath.Abs(dir)
-	needsTrust := c.Exec != "" || len(c.Files()) > 0
-	if err == nil && needsTrust {
+	if err == nil && c.Exec+c.PasswordFile+c.SecretFile != "" {
 		err = linkguard.CheckTrusted(filepath.Join(dir, nodeconfig.ConfigName))
 	}
 	if err != nil {

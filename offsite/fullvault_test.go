@@ -22,7 +22,7 @@ import (
 	"holdfast/snapshot"
 )
 
-// Routine expiry releases all that a full copy has of one source. The older snapshot goes, and a recovery takes the other unasked.
+// Automatic expiry releases all that a full copy has of one source. The older snapshot goes, and a recovery takes the other unasked.
 func TestFullCopyStillRestoresASourceThatHasExpired(t *testing.T) {
 	s, dir := newShop(t), t.TempDir()
 	s.backup(s.job, t.TempDir(), 1000)

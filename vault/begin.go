@@ -10,7 +10,7 @@ import (
 
 // Begin prepares this device to add: one writer on this machine, a view of the
 // ledger that is up to date, and no loose end of an interrupted run. It also
-// holds the objects that routine expiry could take.
+// holds the objects that automatic expiry could take.
 func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 	if !s.Replica.Rights().CanAppend() { // the owner may have enrolled it again
 		st, err := s.Replica.Sync(ctx)

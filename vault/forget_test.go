@@ -271,7 +271,7 @@ func TestRoutineExpiry(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := s.Requests.RequestRelease(t.Context(), choice.Unasked(), "", ident.PrivateKey{}); !errors.Is(err, requests.ErrNeedsOwner) {
-		t.Fatalf("a request that is not to use routine expiry: %v", err)
+		t.Fatalf("a request that is not to use automatic expiry: %v", err)
 	}
 	asked, err := s.Requests.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{})
 	if err != nil || len(asked) != 1 || asked[0].Kind != ledger.RequestExpiry {
@@ -297,7 +297,7 @@ func TestRoutineExpiry(t *testing.T) {
 }
 
 // A thief adds snapshots under the stolen device's own host and paths, and the device is revoked. The
-// nightly policy must not then let routine expiry take the true ones.
+// nightly policy must not then let automatic expiry take the true ones.
 func TestThiefDisplacesNoSnapshotOfARevokedDevice(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()

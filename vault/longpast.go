@@ -32,6 +32,6 @@ func (s *Session) HoldLongPast(ctx context.Context, made history.Link) {
 		}
 	}
 	if err != nil {
-		s.Replica.Warn("this month's first snapshot is not held for the long past; the next backup tries again: %v", err)
+		s.Replica.Warn("this month's first snapshot is not held; the next backup tries again: %v", err)
 	}
 }

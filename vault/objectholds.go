@@ -10,7 +10,7 @@ import (
 	"holdfast/vault/catalog"
 )
 
-// holdExposed keeps routine expiry from the objects that share a source, as far as this device may.
+// holdExposed keeps automatic expiry from the objects that share a source, as far as this device may.
 // A failure is only a warning: the next Begin tries again.
 //
 // SPEC: Before it writes, a device that can read them gives such objects a plain hold of 100 years.
@@ -34,9 +34,9 @@ func (s *Session) holdExposed(ctx context.Context) {
 	}
 	switch _, err := s.Hold(ctx, wanted); {
 	case errors.Is(err, ErrNoHolds):
-		s.Replica.Warn("routine expiry can delete objects that were stored without a hold; to protect them: %v",
+		s.Replica.Warn("automatic expiry can delete objects that were stored without a hold; to protect them: %v",
 			remedy.Command{"vault", "change", "--upgrade", "--phrase-file", "KIT"})
 	case err != nil && ctx.Err() == nil:
-		s.Replica.Warn("routine expiry can delete objects that were stored without a hold; the next command that writes tries to hold them again: %v", err)
+		s.Replica.Warn("automatic expiry can delete objects that were stored without a hold; the next command that writes tries to hold them again: %v", err)
 	}
 }

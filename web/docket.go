@@ -46,7 +46,7 @@ type endedRow struct {
 	Text phrase
 }
 
-// isRequested is false for routine expiry, which needs no guardian.
+// isRequested is false for automatic expiry, which needs no guardian.
 func isRequested(m overview.Matter) bool { return m.Kind != ledger.RequestExpiry }
 
 func taskNames(id string) []string {

@@ -27,7 +27,7 @@ func (req Request) carrySettings(s *vault.Session, b *backuprun.Backup) dumpGuar
 	}
 	var err error
 	if b.Stream, err = book.GuardDump(b.Name, b.Stream); err != nil {
-		req.warn("this dump cannot be compared with a lost machine's: %v; %v mends that", err, remedy.Command{"setup"})
+		req.warn("this dump cannot be compared with a lost machine's: %v; %v fixes that", err, remedy.Command{"setup"})
 	}
 	return dumpGuard{book, b.Name}
 }

@@ -16,7 +16,7 @@ import (
 // KeptMonths is for how many months a job keeps one snapshot each.
 const KeptMonths = 12
 
-// KeepFor returns keep rules that routine expiry carries out without guardians; none if the vault cannot
+// KeepFor returns keep rules that automatic expiry carries out without guardians; none if the vault cannot
 // expire and hold. They let go of nothing that is too young to expire, and hold all that they keep for longer.
 func KeepFor(c ledger.Charter) jobs.Keep {
 	const day = 24 * 60 * 60

@@ -12,7 +12,7 @@ import (
 	"holdfast/vault/local"
 )
 
-// newerSnapshots is how many newer snapshots routine expiry leaves.
+// newerSnapshots is how many newer snapshots automatic expiry leaves.
 const newerSnapshots = 7
 
 // CreateOptions describes the vault that the answers have chosen.

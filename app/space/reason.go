@@ -39,7 +39,7 @@ type entry struct {
 	longPast bool // its hold is one of the long past
 }
 
-// reasonsOf judges the entries of one lane, given the lowest first. Routine expiry needs so many newer ones of an era;
+// reasonsOf judges the entries of one lane, given the lowest first. Automatic expiry needs so many newer ones of an era;
 // 0 stands for a vault without it.
 func reasonsOf(lane []entry, needs int64) map[ident.CID]Reason {
 	type series struct {

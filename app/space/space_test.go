@@ -37,7 +37,7 @@ func TestWhyAnEntryStays(t *testing.T) {
 	with, without := reasonsOf(lane, 2), reasonsOf(lane, 0)
 	for i, c := range cases {
 		if id := lane[i].id; with[id] != c.want || without[id] != c.withoutExpiry {
-			t.Errorf("entry %d stays for %s, and without routine expiry for %s", i, with[id], without[id])
+			t.Errorf("entry %d stays for %s, and without automatic expiry for %s", i, with[id], without[id])
 		}
 	}
 }

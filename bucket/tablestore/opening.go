@@ -55,7 +55,7 @@ func (g *gate) isLifted() bool {
 
 // mayBegin returns errUnopened if a transaction of some time must wait at the epoch's gate. The journal is locked.
 //
-// SPEC: With the long past, the first transaction of a month waits for an opening state, and for at most ten seconds.
+// SPEC: With monthly and yearly states, the first transaction of a month waits for an opening state, and for at most ten seconds.
 func (e *epoch) mayBegin(at int64) error {
 	month := monthOf(time.UnixMilli(at))
 	isFirst := 0 < e.pending.Time && e.pending.Time < month

@@ -22,7 +22,7 @@ type Erasure struct {
 	States      []KeepingState
 	LockedUntil time.Time // the end of the last hold for locked versions that may keep deleted data; zero without one
 	OpenLoss    bool      // a sudden loss keeps the state before it until it is accepted
-	ByRequest   bool      // routine expiry does not free all earlier commits
+	ByRequest   bool      // automatic expiry does not free all earlier commits
 	Unheld      time.Time // when the data that no hold keeps has left the nodes; with ByRequest, at the earliest
 	Last        time.Time // the same for all of it
 }

@@ -66,9 +66,9 @@ func superseded(ctx context.Context, v Vault, before time.Time, kind ledger.Requ
 	return out, nil
 }
 
-// expire asks for routine expiry, and carries out what earlier requests have freed.
+// expire asks for automatic expiry, and carries out what earlier requests have freed.
 //
-// SPEC: Routine expiry names no commit that is needed at any time within the longer of the retention and `after`.
+// SPEC: Automatic expiry names no commit that is needed at any time within the longer of the retention and `after`.
 // Nor does it name one that the time before an open loss needs.
 func (k *Keeper) expire(ctx context.Context, holdIsDue bool) (bucketvault.Deleted, error) {
 	v := k.vault

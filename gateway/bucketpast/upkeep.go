@@ -70,11 +70,11 @@ type Report struct {
 	Held      int // locked versions that got new holds
 	Deleted   bucketvault.Deleted
 
-	NotHeld, NotFreed error // why holds, and why compaction or routine expiry, were not carried out in full
+	NotHeld, NotFreed error // why holds, and why compaction or automatic expiry, were not carried out in full
 	NoLongPast        error // why this month's first state is not held
 }
 
-// Upkeep makes holds, compacts and asks for routine expiry. A step that fails does not stop the others.
+// Upkeep makes holds, compacts and asks for automatic expiry. A step that fails does not stop the others.
 func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 	began := k.vault.Now()
 	_, r.NoLongPast = k.HoldLongPast(ctx)

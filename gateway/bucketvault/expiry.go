@@ -19,7 +19,7 @@ import (
 type Deletion struct {
 	Commits []ident.CID
 	Reason  string
-	// Release also asks for those that routine expiry does not take now. A gateway's right is not enough for it.
+	// Release also asks for those that automatic expiry does not take now. A gateway's right is not enough for it.
 	Release bool
 	Owner   ident.PrivateKey // asks in place of the device, unless it is zero
 }

@@ -102,7 +102,7 @@ func (v *Vault) leave() {
 // Device returns the key of this machine's lane.
 func (v *Vault) Device() ident.PublicKey { return v.device.Public() }
 
-// Charter returns the charter in force, as of the last Sync. Its Terms say what routine expiry waits for.
+// Charter returns the charter in force, as of the last Sync. Its Terms say what automatic expiry waits for.
 func (v *Vault) Charter() ledger.Charter {
 	v.mu.Lock()
 	defer v.mu.Unlock()

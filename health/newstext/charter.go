@@ -19,7 +19,7 @@ func versionChanges(before, after ledger.Charter) (all []string) {
 		all = append(all, StrictHoldsText(after))
 	}
 	if rule, ok := longpast.Stated(after); ok && !bytes.Equal(before.LongPast, after.LongPast) {
-		all = append(all, "the long past is "+rule.String())
+		all = append(all, "the monthly and yearly holds are "+rule.String())
 	}
 	if before.GuardedMembers != after.GuardedMembers {
 		all = append(all, approvalText(after))

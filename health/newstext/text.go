@@ -126,7 +126,7 @@ func differences(before, after ledger.Charter) (all []string) {
 	switch e := after.Expiry; {
 	case e == before.Expiry:
 	case e == (ledger.Expiry{}):
-		all = append(all, "routine expiry is off")
+		all = append(all, "automatic expiry is off")
 	default:
 		all = append(all, fmt.Sprintf("snapshots expire after %s if there are %d newer ones", prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer))
 	}

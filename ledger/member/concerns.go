@@ -10,7 +10,7 @@ import (
 
 // This file holds what a member can tell guardians. It changes nothing, and no vote depends on it.
 
-// Concern is a request that a guardian can still stop or undo. Routine expiry is none.
+// Concern is a request that a guardian can still stop or undo. Automatic expiry is none.
 type Concern struct {
 	Case ledger.Case    // with its state
 	Next ledger.Charter // the successor that it asks for, if any

@@ -11,7 +11,7 @@ import (
 	"holdfast/ledger"
 )
 
-// A routine expiry that cannot be undone any more is finished. A new machine learns these from a compact
+// An automatic expiry that cannot be undone any more is finished. A new machine learns these from a compact
 // list that a quorum agrees on, instead of from their certificates.
 //
 // SPEC: A release is finished at a member once that has recorded it as permanent, if its request is a device's
@@ -61,7 +61,7 @@ func (x index) noteFinished(id ident.CID, r releaseRecord) error {
 	return b.Put(key, ledger.NewFinished(release, asked, ledger.Time(asked.Clock)))
 }
 
-// routineOf returns a request if it is a routine expiry that nothing has disturbed.
+// routineOf returns a request if it is an automatic expiry that nothing has disturbed.
 func (x index) routineOf(request ident.CID) (ledger.Request, bool) {
 	stand, undone, err := x.releasesOf(request)
 	if err != nil || len(undone) > 0 || len(stand) > ledger.MaxFinishedReleases || x.checkNoUndoing(ledger.Case{Releases: stand}) != nil {

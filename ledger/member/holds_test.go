@@ -24,7 +24,7 @@ func (c *court) hold(d time.Duration, strict bool, targets ...ledgertest.Step) l
 	return c.lane.Hold(ledger.Hold{Targets: names(targets), Until: ledger.Millis(c.now().Add(d)), Strict: strict})
 }
 
-// expirable returns a snapshot that routine expiry may take.
+// expirable returns a snapshot that automatic expiry may take.
 func (c *court) expirable() ledgertest.Step {
 	old := c.add("old", 1)
 	c.add("next", 1)

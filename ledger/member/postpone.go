@@ -109,7 +109,7 @@ func (v *vault) trashEnds(x index) (map[ident.CID]int64, error) {
 }
 
 // checkOpenRequests keeps a step from voiding what people are waiting for. Later requests do not count, or a
-// thief with the owner's key could hold every step back. Devices ask for routine expiry again by themselves.
+// thief with the owner's key could hold every step back. Devices ask for automatic expiry again by themselves.
 //
 // SPEC: A step waits for the requests that were open when it fell due, at most for the cooling-off and 14 days
 func (v *vault) checkOpenRequests(x index, w Wish) error {

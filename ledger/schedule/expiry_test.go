@@ -23,7 +23,7 @@ const (
 	expiryAfter = 10 * raidDay
 )
 
-// raid is one schedule in a vault of real stores with routine expiry. A thief has every key but those of the
+// raid is one schedule in a vault of real stores with automatic expiry. A thief has every key but those of the
 // three honest members. He backs up, holds and deletes, asks only some members, and withholds certificates.
 // The invariants ask none of the rules under test.
 type raid struct {
@@ -288,7 +288,7 @@ func (r *raid) play() {
 	}
 }
 
-// TestExpiryAndHolds: routine expiry never takes a snapshot that was its source's newest within the charter's
+// TestExpiryAndHolds: automatic expiry never takes a snapshot that was its source's newest within the charter's
 // time, and a hold and a release that it stops are never both certified.
 func TestExpiryAndHolds(t *testing.T) {
 	effort.Slow(t)

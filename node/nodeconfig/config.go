@@ -73,7 +73,7 @@ type Config struct {
 	AuditSamples int `toml:"audit_samples,omitzero"`
 	// The time between two inventories of a holder. Default: [holdfast/node/audit.DefaultInventory].
 	InventoryEvery Duration `toml:"inventory_every,omitzero"`
-	// Bytes per second that repair reads and writes, except to mend this node's damaged shards. -1 is unlimited.
+	// Bytes per second that repair reads and writes, except to repair this node's damaged shards. -1 is unlimited.
 	// Default: [holdfast/node/upkeep.DefaultRepairRate].
 	RepairRate int64 `toml:"repair_rate,omitzero"`
 	// How long a shard is kept after it has moved to another node. Default:

@@ -1,7 +1,9 @@
 package nodehost
 
 import (
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -12,7 +14,6 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/timer"
-	"holdfast/internal/unitkind"
 )
 
 // What the Debian package installs.
@@ -56,7 +57,7 @@ func packageUser() *user.User {
 func service(program, dir, account string) timer.Service {
 	hidden := func(top string) bool { return within(dir, top) || within(program, top) }
 	return timer.Service{
-		What: unitkind.Node.Facts().What, Args: []string{program, "node", "run", "--dir", dir}, Data: dir, Account: account,
+		What: "holdfast storage node", Args: []string{program, "node", "run", "--dir", dir}, Data: dir, Account: account,
 		Final:     []int{65}, // the configuration cannot be used; a missing folder may yet be mounted
 		Removable: true,
 		Confined:  account == PackageAccount && !slices.ContainsFunc([]string{"/home", "/root", "/run/user", "/tmp", "/var/tmp", "/dev"}, hidden),
@@ -72,11 +73,11 @@ func Service(program, dir, home string, ofUser bool) timer.Service {
 		account = accountOf(dir)
 	}
 	s := service(program, dir, account)
-	s.User, s.Name = ofUser, unitkind.Node.Service(home, dir, ofUser).Name
+	s.User, s.Name = ofUser, fmt.Sprintf("%s-%.4x", unitName, sha256.Sum256([]byte(dir)))
 	if !ofUser && providedFor(dir) {
 		s.Name, s.Provided = unitName, true
 	}
-	s.Dir = unitkind.ServicesIn(home, s.Name)
+	s.Dir = filepath.Join(home, "services", s.Name)
 	return s
 }
 

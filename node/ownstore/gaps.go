@@ -57,7 +57,7 @@ func (e *edit) reviewCopy(ctx context.Context, c *copier, copies map[string]stri
 	}
 	places := prose.Plural(len(c.damaged)+len(c.unlisted), "place")
 	keep := prose.Mark(c.isLastChance, ", so keep it until holdfast status says that all is rebuilt") // a move deletes its original
-	e.tell(fmt.Sprintf("the old disk cannot be read in %s%s; to have the gaps found and mended soon: holdfast check --read-data", places, keep))
+	e.tell(fmt.Sprintf("the old disk cannot be read in %s%s; to have the gaps found and repaired soon: holdfast check --read-data", places, keep))
 	return nil
 }
 

@@ -27,7 +27,7 @@ import (
 
 // This file holds the rule of how a node makes its own damaged shards whole again.
 //
-// SPEC: A member mends its own copy by fetching only the bad groups from k others.
+// SPEC: A member repairs its own copy by fetching only the bad groups from k others.
 // These may be damaged too, so shards that are all damaged in different places heal each other. What cannot be
 // mended so is repaired like any lost shard.
 

@@ -10,7 +10,7 @@ import (
 
 // This file holds which layout follows when a disk is added or replaced.
 //
-// Among the layouts that keep today's promise, the one with the most room is chosen.
+// Among the layouts that keep today's promise, the one with the most free space is chosen.
 
 // Choice is a layout with what it offers.
 type Choice struct {

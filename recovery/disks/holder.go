@@ -36,7 +36,7 @@ func (h holder) Get(ctx context.Context, ref shardrpc.Ref, _ ident.CID, size int
 // files together, which may be unverified: see mend.
 func (h holder) Range(ctx context.Context, ref shardrpc.Ref, _ ident.CID, _, off, n int64, dst []byte) ([]byte, error) {
 	dst = slices.Grow(dst[:0], int(n))[:n]
-	// SPEC: If a range fails, the segment is downloaded whole, and is mended like any other.
+	// SPEC: If a range fails, the segment is downloaded whole, and is repaired like any other.
 	if d, isDistant := h.shelf.distant(ref.Segment); isDistant && h.shelf.set.cfg.Distant.ReadRange(ref.Segment, d, ref.Index, off, dst) {
 		return dst, nil
 	}

@@ -10,9 +10,9 @@ import (
 )
 
 // reviveLastExpired takes out of released the newest whole snapshot of each source of which an off-site copy has no other.
-// Routine expiry needs a newer snapshot, so that one has not reached the copy, as on a full disk.
+// Automatic expiry needs a newer snapshot, so that one has not reached the copy, as on a full disk.
 //
-// SPEC: Where a copy has only released snapshots of a source, the newest that routine expiry has released and whose own segments are there counts as not released.
+// SPEC: Where a copy has only released snapshots of a source, the newest that automatic expiry has released and whose own segments are there counts as not released.
 func (v *Vault) reviveLastExpired(released, expired map[ident.CID]bool) {
 	type source struct {
 		lane ident.PublicKey

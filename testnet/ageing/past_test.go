@@ -28,7 +28,7 @@ import (
 	"holdfast/vault/segments"
 )
 
-// past makes the snapshots that have been deleted by the end, and their routine expiries. It signs with the real
+// past makes the snapshots that have been deleted by the end, and their automatic expiries. It signs with the real
 // keys and hands the certificates to the members' stores, as catching up does. The bodies have the shape of
 // the first, real one. Their shards are never made: holders would have erased them.
 type past struct {

@@ -94,7 +94,7 @@ func (sr *sourceReader) carry(ctx context.Context) (snapshot.Snapshot, error) {
 	return snap, err
 }
 
-// countsAsNewer reports whether routine expiry may count a snapshot against the lower entries of its
+// countsAsNewer reports whether automatic expiry may count a snapshot against the lower entries of its
 // source. Members see only heights, so the body of any other is marked partial. In doubt it is false.
 //
 // SPEC: A carried snapshot's body is marked partial unless it is an import or a copy, and the last unmarked

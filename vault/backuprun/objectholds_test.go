@@ -18,7 +18,7 @@ import (
 	"holdfast/vault/clienttest"
 )
 
-// Objects, their replacements and a stream share one name. Routine expiry takes only the stream's old snapshot.
+// Objects, their replacements and a stream share one name. Automatic expiry takes only the stream's old snapshot.
 func TestObjectsNeverExpire(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)

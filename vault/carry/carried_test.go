@@ -47,7 +47,7 @@ func TestCarryingIsNoBackup(t *testing.T) {
 	for i, c := range []struct {
 		host   string
 		at     int64 // 0: a replacement
-		counts bool  // for routine expiry
+		counts bool  // for automatic expiry
 	}{{"", 0, false}, {"", 10, false}, {"dead", 10, true}, {"dead", 30, true}, {"dead", 20, false}} {
 		k := backuprun.CarryOf(v, snapshot.Compacted, snapshot.Copier{})
 		if k.Info.Host += c.host; c.at > 0 {

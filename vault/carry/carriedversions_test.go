@@ -156,7 +156,7 @@ func TestRewriteFinishesItsLastRequest(t *testing.T) {
 		}
 	}
 	expect("secret", 2)
-	m.Forget(s, m.Owner(), naming.ID()) // as routine expiry does with the older ones
+	m.Forget(s, m.Owner(), naming.ID()) // as automatic expiry does with the older ones
 	m.RequestDeletion(s, sharing.ID())
 	s.Replica.SyncReleases(ctx)
 	expect("secret", 1)

@@ -13,7 +13,7 @@ import (
 )
 
 // findLeftover marks the requested snapshots that share a segment which an earlier run has retired. One run
-// can make several requests, and those snapshots that name the files may go first, as by routine expiry.
+// can make several requests, and those snapshots that name the files may go first, as by automatic expiry.
 func (r *Rewrite) findLeftover(ctx context.Context) error {
 	waiting := slices.DeleteFunc(slices.Clone(r.Findings), func(f *Finding) bool { return !f.Request.Defined() || f.Shares })
 	if len(waiting) == 0 {

@@ -9,10 +9,10 @@ import (
 	"holdfast/vault/replica/history"
 )
 
-// ObjectHoldTerm is how long an exposed object is held. A plain hold stops only routine expiry.
+// ObjectHoldTerm is how long an exposed object is held. A plain hold stops only automatic expiry.
 const ObjectHoldTerm = 100 * 365 * 24 * time.Hour
 
-// ExposedObjects returns the entries of some lanes with objects that routine expiry could take. Such entries give
+// ExposedObjects returns the entries of some lanes with objects that automatic expiry could take. Such entries give
 // all objects of one name the same source, so members count them as versions of each other. Each snapshot is opened
 // only once for this. A device that cannot read finds none.
 func (cat *Catalog) ExposedObjects(ctx context.Context, lanes []ident.PublicKey) (exposed []history.Link, err error) {

@@ -50,7 +50,7 @@ func RefusesReplacement(chain ledger.Chain, nodes []ident.PublicKey, now time.Ti
 	})
 }
 
-// TurnOnExpiry says how a vault without routine expiry gets it.
+// TurnOnExpiry says how a vault without automatic expiry gets it.
 func TurnOnExpiry(ch ledger.Charter) remedy.Remedy {
 	next := ch
 	next.Expiry.After = 30 * 24 * 60 * 60

@@ -57,7 +57,7 @@ func (chg *Changer) skippedRetentionEnd(ctx context.Context) (end time.Time, _ e
 }
 
 // retainedUntil returns when the retention of a released entry ends; it may return zero if that is past. The release is
-// nil for a routine expiry that is finished.
+// nil for an automatic expiry that is finished.
 func (chg *Changer) retainedUntil(ctx context.Context, l history.Link, r *releases.Release) (time.Time, error) {
 	if r == nil {
 		return time.Time{}, nil

@@ -32,7 +32,7 @@ func CheckSettings(prev, next ledger.Charter) error {
 	case !next.Upgraded() && (next.StrictHolds > 0 || next.GuardedMembers):
 		return ErrVersionOne
 	case !next.Upgraded() && !next.LongPast.IsZero():
-		return fmt.Errorf("%w, and so does the long past", ErrVersionOne)
+		return fmt.Errorf("%w, and so do monthly and yearly snapshots", ErrVersionOne)
 	case next.GuardedMembers && next.Threshold == 0:
 		return ErrNoApprovers
 	}

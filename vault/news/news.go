@@ -93,7 +93,7 @@ type Chronicle struct {
 	Device   func(l history.Link) string
 	Cases    []requests.Case
 	Released func(id ident.CID) (at time.Time, charter ident.CID) // when and under which a release was certified
-	Unusual  map[ident.CID]bool                                   // requests for routine expiry that are news all the same
+	Unusual  map[ident.CID]bool                                   // requests for automatic expiry that are news all the same
 	Now      time.Time
 
 	undoEnd  map[ident.CID]requests.UndoEnd // by release, as far as members have told it
@@ -146,7 +146,7 @@ func (c Chronicle) News() (all []News) {
 // routine reports whether a request is no news: the charter has agreed to it, and every night's
 // would hide the rest. A job needs no recovery phrase, so what the owner's key requests is news.
 //
-// SPEC: Routine expiry is announced if the owner requests it
+// SPEC: Automatic expiry is announced if the owner requests it
 func (c Chronicle) routine(k requests.Case) bool {
 	r := k.Request
 	return r.Kind == ledger.RequestExpiry && r.By != c.Charters[0].Owner && !c.Unusual[r.CID()] && !c.withheld[r.CID()]

@@ -13,10 +13,10 @@ import (
 // revoked the device and found the trash empty. Members cannot refuse it: to one that was away, every
 // certificate comes late.
 //
-// SPEC: Routine expiry is announced while it can be undone if its request is vetoed, if the requester has lost
+// SPEC: Automatic expiry is announced while it can be undone if its request is vetoed, if the requester has lost
 // the right, or if its trash time began under a later charter.
 
-// endedExpiry returns whether a request is for routine expiry and has ended. Trash times that began
+// endedExpiry returns whether a request is for automatic expiry and has ended. Trash times that began
 // before since are no news.
 func (c Chronicle) endedExpiry(grants ledger.GrantView, k requests.Case, superseded map[ident.CID]time.Time) (since time.Time, ended bool) {
 	if !c.routine(k) {

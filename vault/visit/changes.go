@@ -17,7 +17,7 @@ const (
 	RuleRetention   Rule = "retention" // seconds
 	RuleCooling     Rule = "cooling_off"
 	RuleTrash       Rule = "trash"
-	RuleExpiryAfter Rule = "expiry_after" // 0: no routine expiry
+	RuleExpiryAfter Rule = "expiry_after" // 0: no automatic expiry
 	RuleStrictHolds Rule = "strict_holds"
 	RuleAbsentAfter Rule = "absent_after" // 0: the vault does not follow its operators
 

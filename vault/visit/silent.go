@@ -46,7 +46,7 @@ func (v *Visit) tookFromSilent(ctx context.Context, cases []requests.Case, lanes
 	return out
 }
 
-// unprovedExpiries returns, by snapshot, the requests for routine expiry with a release whose certificate has
+// unprovedExpiries returns, by snapshot, the requests for automatic expiry with a release whose certificate has
 // not arrived. It adds them to from, as if they were certified as late as they can have been.
 func (v *Visit) unprovedExpiries(cases []requests.Case, from map[ident.CID]time.Time) map[ident.CID][]ident.CID {
 	out := map[ident.CID][]ident.CID{}

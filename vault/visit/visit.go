@@ -71,7 +71,7 @@ func (v *Visit) Close() error { return v.finder.Close() }
 func (v *Visit) Charter() ledger.Charter { return v.council.InForce }
 
 // Cases lists what was requested, the newest first, and hands each member what it has
-// not heard yet. It warns if the list may be incomplete. Finished routine expiries may be missing.
+// not heard yet. It warns if the list may be incomplete. Finished automatic expiries may be missing.
 func (v *Visit) Cases(ctx context.Context) ([]requests.Case, error) {
 	return v.warned(v.docket(ctx, v.learnReleases(ctx)))
 }

@@ -44,7 +44,7 @@ func (s storeLanes) Links(_ context.Context, vault ident.CID, lane ident.PublicK
 	return s.store.Links(vault, lane, from, limit)
 }
 
-// A guardian keeps no lanes, and is told of it all the same when routine expiry takes snapshots of a
+// A guardian keeps no lanes, and is told of it all the same when automatic expiry takes snapshots of a
 // device that makes none any more. What it takes of one that goes on is no news. Both hold if the
 // certificate does not arrive.
 func TestGuardianHearsOfExpiryOfASilentDevice(t *testing.T) {

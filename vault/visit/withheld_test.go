@@ -15,7 +15,7 @@ import (
 	"holdfast/vault/news"
 )
 
-// expiry is a vault in which a full device holds the certificate of a routine expiry that no member has seen.
+// expiry is a vault in which a full device holds the certificate of an automatic expiry that no member has seen.
 type expiry struct {
 	*requeststest.Chamber
 	chain ledger.Chain
@@ -60,7 +60,7 @@ func (b *expiry) handIn() {
 
 func (b *expiry) revoke() { b.Run(b.Owner, b.Owner.Revoke(b.Lane.Key.Public())) }
 
-// turnOff ends routine expiry by a charter of now.
+// turnOff ends automatic expiry by a charter of now.
 func (b *expiry) turnOff() { b.change(b.Now, func(c *ledger.Charter) { c.Expiry = ledger.Expiry{} }) }
 
 // change brings a successor into force by an entry of some date.
@@ -133,7 +133,7 @@ func TestWithheldExpiryIsAnnounced(t *testing.T) {
 	}
 }
 
-// A thief of the words renews the charter by an entry that is dated ahead. Then the owner ends routine expiry.
+// A thief of the words renews the charter by an entry that is dated ahead. Then the owner ends automatic expiry.
 func TestPostdatedCharterHidesNoWithheldExpiry(t *testing.T) {
 	b := newExpiry(t)
 	b.change(b.Now.AddDate(10, 0, 0), nil)

@@ -3,7 +3,6 @@ package backupflags
 import (
 	"github.com/spf13/pflag"
 
-	"holdfast/cmd/holdfast/cli"
 	"holdfast/vault/backuprun"
 )
 
@@ -13,17 +12,22 @@ type smallChunksFlag struct {
 	isOn bool
 }
 
-func (f *smallChunksFlag) add(k cli.KeyFlags) {
-	k.Bool(&f.isOn, "small-chunks", false)
-	f.flag = k.Set.Lookup("small-chunks")
+func (f *smallChunksFlag) add(fl *pflag.FlagSet) {
+	fl.BoolVar(&f.isOn, "small-chunks", false,
+		"send only what has changed in SQLite files and SQL dumps; on in a store of your own, and =false turns it off")
+	f.flag = fl.Lookup("small-chunks")
 }
 
 // choice returns what the flag says.
 func (f *smallChunksFlag) choice() backuprun.SmallChunks {
+	return smallChunksOf(f.flag.Changed, f.isOn)
+}
+
+func smallChunksOf(isGiven, isOn bool) backuprun.SmallChunks {
 	switch {
-	case !f.flag.Changed:
+	case !isGiven:
 		return backuprun.SmallChunksInOwnStore
-	case f.isOn:
+	case isOn:
 		return backuprun.SmallChunksOn
 	}
 	return backuprun.SmallChunksOff

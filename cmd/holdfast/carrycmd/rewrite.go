@@ -182,7 +182,7 @@ func forgetReplaced(ctx context.Context, a *cli.App, s *vault.Session, ids []str
 		return err
 	}
 	err = deleting.AskFor(ctx, a, s, choice.Unasked(), f)
-	if err != nil && !errors.Is(err, requests.ErrNeedsOwner) { // routine expiry takes the others without the words
+	if err != nil && !errors.Is(err, requests.ErrNeedsOwner) { // automatic expiry takes the others without the words
 		return err
 	}
 	return cmp.Or(err, deleting.RunNamed(ctx, a, s, choice))

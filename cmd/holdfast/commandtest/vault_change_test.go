@@ -40,7 +40,7 @@ func TestCodeThatTakesNoBackup(t *testing.T) {
 	}
 }
 
-// Routine expiry that a change introduces leaves as many newer snapshots as that of a new vault,
+// Automatic expiry that a change introduces leaves as many newer snapshots as that of a new vault,
 // unless another number is given: the last ones of a machine that is off do not go.
 func TestExpiryThatIsIntroduced(t *testing.T) {
 	const day = 24 * 3600

@@ -258,13 +258,13 @@ func (s sheet) changes(k requests.Case, all []visit.Change) {
 
 func ruleName(r visit.Rule) string {
 	return cmp.Or(map[visit.Rule]string{
-		visit.RuleCooling: "cooling-off", visit.RuleTrash: "time in the trash", visit.RuleExpiryAfter: "routine expiry",
+		visit.RuleCooling: "cooling-off", visit.RuleTrash: "time in the trash", visit.RuleExpiryAfter: "automatic expiry",
 		visit.RuleExpiryNewer: "newer snapshots that expiry needs", visit.RuleStrictHolds: "longest strict hold",
 		visit.RuleThreshold: "guardians who must approve", visit.RuleOperators: "operators that may hold data",
 		visit.RuleCodeK: "shards that a restore needs", visit.RuleCodeN: "shards stored", visit.RuleVersion: "version of the rules",
 		visit.RuleGuarded: "guarded membership", visit.RuleRecovery: "recovery by guardians", visit.RuleHolders: "other operators",
 		visit.RuleShares: "guardians' shares", visit.RuleEncryption: "key for new data",
-		visit.RuleKeepMonthly: "months of the long past", visit.RuleKeepYearly: "years of the long past",
+		visit.RuleKeepMonthly: "months for which a monthly snapshot is held", visit.RuleKeepYearly: "years for which a yearly snapshot is held",
 		visit.RuleDeclined: "declined operators", visit.RuleAbsentAfter: "operators admit others, and replace one that is absent for",
 	}[r], string(r))
 }

@@ -28,7 +28,7 @@ func (r KeepRules) Check(j jobs.Job) error {
 	stale := remedy.Stepf("; if the vault was changed on another machine, run %v first", remedy.Command{"status"})
 	switch expires := r.Charter.Expiry != (ledger.Expiry{}); {
 	case !expires && len(r.Charter.Guardians) == 0:
-		return exit.WithRemedy(fmt.Errorf("job %s: its keep rules can never delete, because the vault has neither guardians nor routine expiry", j.Name),
+		return exit.WithRemedy(fmt.Errorf("job %s: its keep rules can never delete, because the vault has neither guardians nor automatic expiry", j.Name),
 			exit.Config, remedy.Stepf("remove keep from %s, or %v%v", j.File, HintAppoint(), stale))
 	case expires && r.Hold && !r.Charter.Upgraded():
 		return exit.WithRemedy(fmt.Errorf("job %s: keep.hold: %w", j.Name, vault.ErrNoHolds), exit.Config, remedy.Stepf("%v%v", HintUpgrade(), stale))

@@ -39,7 +39,7 @@ func UICommand(a *cli.App) *cobra.Command {
 		Long: "Opens a page that shows whether each vault is safe, who holds it, its backups, jobs and\n" +
 			"deletions. It can run a job, find and download files, and restore into a new folder. It can also\n" +
 			"change jobs, guardians, machines and operators, and asks for the kit where that is needed.\n" +
-			"The page is served on this machine only, until Ctrl-C. Its address contains a secret that\n" +
+			"The web UI is served on this machine only, until Ctrl-C. Its address contains a secret that\n" +
 			"opens every file.",
 		Example: "  holdfast ui\n  holdfast ui --no-open --listen 127.0.0.1:8080 --language zh-Hans",
 		RunE:    func(c *cobra.Command, _ []string) error { return serveUI(c.Context(), a, f) },
@@ -96,7 +96,7 @@ func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 	} else {
 		a.Printf("%s\n", url)
 	}
-	a.Say("the page is at this address; keep it secret; Ctrl-C stops")
+	a.Say("the web UI is at this address; keep it secret; Ctrl-C stops")
 	if !f.noOpen {
 		remove, err := openBrowser(url)
 		defer remove()

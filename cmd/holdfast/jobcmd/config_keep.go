@@ -46,7 +46,7 @@ func (e *examination) unheld(j jobs.Job) {
 	}
 	after := time.Duration(r.Charter.Expiry.After) * time.Second
 	name := func(rules []string, next string) {
-		e.note(node.Dubious, "holds", remedy.Remedy{Text: next}, "job %s keeps snapshots without a hold for longer than routine expiry waits (%s), so one key can delete them: keep.%s",
+		e.note(node.Dubious, "holds", remedy.Remedy{Text: next}, "job %s keeps snapshots without a hold for longer than automatic expiry waits (%s), so one key can delete them: keep.%s",
 			j.Name, prose.FormatSpan(after), strings.Join(rules, ", keep."))
 	}
 	if rules := r.Policy.Beyond(after); len(rules) > 0 && !r.Hold {

@@ -201,7 +201,7 @@ func (d *jobDisks) explain(err error) error {
 	case failed.Name != jobs.After && failed.Name != jobs.Unmount:
 		return err
 	case d.hasFreed:
-		return cli.MoreHint{Err: err, Step: remedy.Stepf("a disk cannot be unmounted while a gateway, the page or another program uses the store")}
+		return cli.MoreHint{Err: err, Step: remedy.Stepf("a disk cannot be unmounted while a gateway, the web UI or another program uses the store")}
 	case failed.Name == jobs.After:
 		return cli.MoreHint{Err: err, Step: remedy.Stepf("if it unmounts the store's disk, %s", moveToUnmount(d.job))}
 	}

@@ -102,7 +102,7 @@ func mendSudoUser(ctx context.Context, a *cli.App, e invitation.Envelope) (m mes
 	c.Env = append(os.Environ(), "SUDO_USER=")
 	out, err := c.Output()
 	if err = cmp.Or(lost, long, err, json.Unmarshal(out, &m)); err != nil && c.ProcessState.ExitCode() != exit.NoVault.Code {
-		a.Warn("the vaults and guardian of the user %s are not mended (%v); run the command again without sudo", user, err)
+		a.Warn("the vaults and guardian of the user %s are not updated (%v); run the command again without sudo", user, err)
 	}
 	return m, err == nil
 }

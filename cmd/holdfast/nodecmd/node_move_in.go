@@ -94,7 +94,7 @@ func (m *moveFlags) unpackPass(a *cli.App) {
 	case errors.Is(err, pass.ErrOtherPass):
 		a.Say("%v, and keeps that place for its own vaults", err)
 	case err != nil:
-		a.Warn("this machine has not taken the old one's place in the network, which it needs to make a vault; mend the cause, and run this command again: %v", err)
+		a.Warn("this machine has not taken the old one's place in the network, which it needs to make a vault; fix the cause, and run this command again: %v", err)
 	case network != "":
 		a.Say("this machine now has the old one's place in network %s", network)
 	}

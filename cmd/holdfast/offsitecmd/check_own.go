@@ -36,7 +36,7 @@ func (k *checking) noteFindings(ctx context.Context, all []offsite.Own, f offsit
 			next = verifyOwn(own, "a run was updating the copy, so these findings may be false; when it has ended, settle that with")
 		case err != nil:
 			k.Warn("this machine could not note the findings, so its status may still count the copy: %v", err)
-			next = verifyOwn(own, "to mend the copy")
+			next = verifyOwn(own, "to repair the copy")
 		case k.wantsLocksOf(r):
 			next = remedy.Plan{{Text: "this copy was added without locks, so add --no-locks to the same command"}}
 		default:

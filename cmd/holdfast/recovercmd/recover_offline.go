@@ -125,7 +125,7 @@ func (f *offlineFlags) sourceFlags(c *cobra.Command) {
 	fl.BoolVar(&f.offline, "offline", false, "read the disks of nodes, and use no network")
 	fl.StringArrayVar(&f.from, "from", nil, "a node's folder or volume, or a folder that contains several; more may follow, as in --from /mnt/*")
 	fl.StringVar(&f.copyTo, "copy-to", "", "from disks: first read each disk once, in order, into this folder, then work from the copies; with --offsite: keep the download there")
-	fl.BoolVar(&f.searchAll, "search-all", false, "from disks, mend segments that no ledger entry names however long it takes (default: one minute), and try all rotated keys")
+	fl.BoolVar(&f.searchAll, "search-all", false, "from disks, repair segments that no ledger entry names however long it takes (default: one minute), and try all rotated keys")
 	fl.StringVar(&f.snapshot, "snapshot", "", "from disks or a copy, take SNAP[:PATH] or latest:PATH, and not the newest snapshot of every host and source")
 	fl.StringVar(&f.bucket, "bucket", "", "from disks, take the objects of this bucket and no snapshot")
 	fl.StringVar(&f.at, "at", "", "from disks, take the buckets as they were at this time: '2026-12-10 18:00', or 6h or 3d ago")

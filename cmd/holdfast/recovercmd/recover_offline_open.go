@@ -172,7 +172,7 @@ func (d *deadDisks) warnOfFailing(dir string) {
 }
 
 func (d *deadDisks) warnOfSearch(path string) {
-	d.Warn("stopped mending %s after a minute; add --search-all, or leave out a disk that you do not trust; the last was %s",
+	d.Warn("stopped repairing %s after a minute; add --search-all, or leave out a disk that you do not trust; the last was %s",
 		d.ErrTerms("segments that no ledger entry names", "data that no snapshot names"), cli.FileName(path))
 }
 

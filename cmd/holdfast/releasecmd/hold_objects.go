@@ -17,8 +17,8 @@ import (
 
 func holdObjectsCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "objects", Short: "protect objects that share a name from routine expiry", Args: cli.Exactly(0),
-		Long: "Old objects of one name can count as versions of each other, so that routine expiry deletes them. This gives\n" +
+		Use: "objects", Short: "protect objects that share a name from automatic expiry", Args: cli.Exactly(0),
+		Long: "Old objects of one name can count as versions of each other, so that automatic expiry deletes them. This gives\n" +
 			"them a hold of 100 years, as every command does that writes on a device with full rights.",
 		Example: "  holdfast hold objects",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -36,7 +36,7 @@ func holdObjectsCommand(a *cli.App) *cobra.Command {
 	}
 }
 
-// holdObjects fails unless every object is safe from routine expiry afterwards.
+// holdObjects fails unless every object is safe from automatic expiry afterwards.
 func holdObjects(ctx context.Context, s *vault.Session) error {
 	if _, err := s.Begin(ctx); err != nil {
 		return err
@@ -59,7 +59,7 @@ func holdObjectsFirst(ctx context.Context, a *cli.App, s *vault.Session) {
 	exposed, _ := s.Catalog.ExposedObjects(ctx, s.Replica.DeviceLanes()) // the choice of snapshots reports a failure
 	if len(exposed) > 0 && s.Replica.Rights() == ledger.Full {
 		if _, err := s.Begin(ctx); err != nil {
-			a.Warn("routine expiry can delete objects that were stored without a hold, and they cannot be held now: %v", err)
+			a.Warn("automatic expiry can delete objects that were stored without a hold, and they cannot be held now: %v", err)
 		}
 	}
 }

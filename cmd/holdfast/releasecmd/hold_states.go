@@ -62,7 +62,7 @@ func acceptLongPast(ctx context.Context, a *cli.App, s *vault.Session) error {
 		a.Say("accepted: %s", c.Subject)
 	}
 	if len(ended) == 0 {
-		a.Say("no read-only gateway on this machine has an alarm about the long past")
+		a.Say("no read-only gateway on this machine has an alarm about monthly and yearly states")
 	}
 	return nil
 }

@@ -130,7 +130,7 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	fl.StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: none)")
 	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.Add(c)
-	fl.BoolVar(&o.Sparse, "sparse", false, "make holes of long runs of zeros, so that they take no room")
+	fl.BoolVar(&o.Sparse, "sparse", false, "make holes of long runs of zeros, so that they take no space")
 	fl.BoolVar(&f.byName, "ownership-by-name", false, "restore owners by their names (the default, except with --compat restic)")
 	f.moreInclude.add(fl, "include")
 	f.moreExclude.add(fl, "exclude")

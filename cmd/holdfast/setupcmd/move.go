@@ -80,12 +80,12 @@ func MoveCommand(a *cli.App) *cobra.Command {
 			"jobs, watch, gateway and access keys follow. It deletes nothing. Run it again after an interruption:\n" +
 			"it sends only the differences.\n\n" +
 			"While the old vault has no quorum, this machine's jobs run first, and back up into the new vault. If the\n" +
-			"nodes have no room for the history, it lists what would stay behind, and asks.\n\n" +
+			"nodes have no space for the history, it lists what would stay behind, and asks.\n\n" +
 			"With --from-offsite it reads an off-site copy in the place of the old vault's nodes, also on an empty\n" +
 			"machine with the old kit, and --store makes a store for the new vault.\n\n" +
 			"Exit codes: 0 done; 3 items are lost, and 20 newer data may exist, so this machine was not switched;\n" +
 			"8 switched, but a step is left to you; 11 a gateway or a backup still writes to the old vault;\n" +
-			"15 no room.\n" +
+			"15 no space.\n" +
 			"It also exits with 3, after the switch, if the first upload to the copy has not finished.",
 		Example: "  holdfast vault move --dry-run\n  holdfast vault move\n  holdfast vault move --yes --leave 09b722fc --leave invoices/junk/\n" +
 			"  holdfast vault move --from-offsite /media/usb-monday --phrase-file old-kit.txt --store /mnt/new",

@@ -45,7 +45,7 @@ func (f *flags) defineFromOffsite(fl *pflag.FlagSet) {
 func (f *flags) defineLeftOut(fl *pflag.FlagSet, condition string) {
 	fl.StringArrayVar(&f.leave, "leave", nil, condition+"carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
 	fl.StringArrayVar(&f.skip, "skip", nil, condition+"do not carry the snapshot or held state with this ID, or this bucket; can be repeated")
-	fl.BoolVar(&f.leaveHistory, leaveHistoryFlag, false, "in a move: switch even if there is no room for the history, which then stays in the old vault")
+	fl.BoolVar(&f.leaveHistory, leaveHistoryFlag, false, "in a move: switch even if there is no space for the history, which then stays in the old vault")
 }
 
 // checkFromOffsite refuses the flags that mean nothing without a copy.

@@ -57,7 +57,7 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 func (m *mover) warnOfLateFlags() {
 	has := move.Rules(m.plan.Charter)
 	if past, _ := longpast.Stated(m.plan.Charter); m.shown == "" && m.session.pastFlags.Apply(past) != past {
-		m.session.Warn("the new vault exists, so its long past stays; to alter it: %v", remedy.Command{"vault", "change", "--vault", m.move.Target(), "--phrase-file", "KIT"})
+		m.session.Warn("the new vault exists, so its monthly and yearly snapshots stay as they are; to alter that: %v", remedy.Command{"vault", "change", "--vault", m.move.Target(), "--phrase-file", "KIT"})
 	}
 	for flag, is := range map[string]time.Duration{
 		"retention": has.Retention, "cooling-off": has.Cooling, "trash": has.Trash,

@@ -46,7 +46,7 @@ type gatewayStart struct {
 func NewGatewayVault() GatewayVault {
 	s := &session{cmd: &cobra.Command{}, plan: &setup.Plan{}}
 	s.define(s.cmd, &s.plan.Request)
-	s.cmd.Flags().BoolVar(&s.plan.Churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, the long past and the alarm for losses")
+	s.cmd.Flags().BoolVar(&s.plan.Churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, monthly states and the alarm for losses")
 	s.cmd.Flags().BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
 	s.cmd.Flags().BoolVar(&s.offsite.further, destination.FurtherFlag, false, "begin a further vault although the off-site copy holds an earlier one")
 	return GatewayVault{gatewayStart{s, s.plan}}

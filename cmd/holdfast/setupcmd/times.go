@@ -111,7 +111,7 @@ func (s *session) spaceText() string {
 	if lasts > 48*time.Hour {
 		about = days(lasts.Round(24 * time.Hour))
 	}
-	return "Deleted data takes space for about " + about + prose.Mark(s.longPast().On(), ", and longer if the long past holds it") + "."
+	return "Deleted data takes space for about " + about + prose.Mark(s.longPast().On(), ", and longer if a monthly or yearly snapshot has it") + "."
 }
 
 // warnOfLateTimes names the flags that ask an existing vault for other rules than it has.
@@ -131,7 +131,7 @@ func (s *session) warnOfLateTimes(has ledger.Charter) {
 		late = append(late, "--absent-after")
 	}
 	if past, _ := longpast.Stated(has); s.pastFlags.Apply(past) != past {
-		late = append(late, "the long past's flags")
+		late = append(late, "the flags for monthly and yearly snapshots")
 	}
 	if len(late) > 0 {
 		s.Warn("vault %s exists and has other rules, so there is no effect from %s; %v lists its rules, and %v alters them%s",

@@ -147,7 +147,7 @@ func deletion(ch ledger.Charter, withMembers bool) string {
 		text, expiry = fmt.Sprintf("%s, and %d of %d members", text, ch.Quorum(), len(ch.Members)), "only the members"
 	}
 	if e := ch.Expiry; e != (ledger.Expiry{}) {
-		text += fmt.Sprintf("; routine expiry needs %s, after %s with %d newer snapshots",
+		text += fmt.Sprintf("; automatic expiry needs %s, after %s with %d newer snapshots",
 			expiry, prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer)
 	}
 	if skips := situation.SkippedWaits(ch); skips != "" {

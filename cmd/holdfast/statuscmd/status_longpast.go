@@ -29,10 +29,10 @@ func printLongPast(a *cli.App, c longpast.Cover) {
 	switch {
 	case c.Next.IsZero():
 	case c.Since.IsZero():
-		a.PrintSentence("long past: nothing is held yet; all data relies on the alarm")
+		a.PrintSentence("monthly snapshots: none is held yet, so only the alarm for losses protects the data")
 	default:
-		a.PrintSentence("long past: protects the data since " + utcDay(c.Since) + "; what is younger than the held state of " +
-			utcDay(c.Newest) + " relies on the alarm until " + utcDay(c.Next))
+		a.PrintSentence("monthly snapshots: held since " + utcDay(c.Since) + "; only the alarm for losses protects data from after " +
+			utcDay(c.Newest) + ", until the next is held on " + utcDay(c.Next))
 	}
 }
 

@@ -18,7 +18,7 @@ func addCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "add DIR", Short: "add a disk to the store", Args: cli.Exactly(1),
 		Long: "Moves some of the store's four parts to DIR, or adds its space to one part. Among the layouts that survive as much as today's, it\n" +
-			"takes the one with the most room, or one that survives more and has enough. One part is stopped at a time,\n" +
+			"takes the one with the most free space, or one that survives more and has enough. One part is stopped at a time,\n" +
 			"so backups go on. Run it again after an interruption.\n\n" +
 			"If DIR is a disk of the store that has another path now, the store uses it there.\n\n" +
 			"Backups then need the new disk too. For disks that take turns, use holdfast offsite add.\n\n" +

@@ -24,7 +24,7 @@ func replaceCommand(a *cli.App) *cobra.Command {
 		Long: "The store's parts that still work are moved to NEW. Those of a dead disk are made anew, which needs the kit, and the\n" +
 			"other parts rebuild their data. The vault and the kit stay. Only if two of the four parts are dead in a vault with\n" +
 			"guardians, or in a network, does everything move to a new vault.\n\n" +
-			"A part goes to another disk of the store if that keeps what the data survives, or gives more room.\n" +
+			"A part goes to another disk of the store if that keeps what the data survives, or gives more space.\n" +
 			"NEW may be the same path as OLD, with a new disk. To go on without a new disk, name a folder that the store\n" +
 			"has already. The dead folder is never used again, and never wiped. Run the command again after an interruption.",
 		Example: "  holdfast store replace /mnt/b /mnt/c --phrase-file kit.txt\n  holdfast store replace /mnt/b /mnt/a --phrase-file kit.txt",

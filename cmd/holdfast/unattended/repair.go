@@ -14,7 +14,6 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/timeralarm"
 	"holdfast/internal/system/timer"
-	"holdfast/internal/unitkind"
 	"holdfast/node/nodehost"
 )
 
@@ -49,7 +48,7 @@ func repairOf(u timer.Unit, faults []timer.Fault, program string) Repair {
 	}
 	cannotStart := has(timer.ProgramGone, timer.ProgramBarred, timer.StartFailed)
 	r := Repair{Unit: u, Next: u.Program, Broken: cannotStart || has(timer.TurnedOff) || u.Service && has(timer.Unlisted)}
-	mayHaveAccount := !u.User && unitkind.Of(u.Name) == unitkind.Node
+	mayHaveAccount := !u.User && strings.HasPrefix(u.Name, timeralarm.NodeUnits)
 	mayBeBarred := mayHaveAccount && !isPublic(program)
 	if cannotStart || !mayBeBarred && supersedes(program, u.Program) {
 		r.Next = program

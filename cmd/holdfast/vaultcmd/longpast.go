@@ -19,8 +19,8 @@ type LongPastFlags struct {
 func (f *LongPastFlags) Define(fl *pflag.FlagSet, preset string) {
 	f.set = fl
 	fl.BoolVar(&f.on, "long-past", false, "hold "+longpast.Default().String()+"; =false turns that off (default: "+preset+")")
-	fl.IntVar(&f.counts.Monthly, "keep-monthly", 0, "long past: hold the first state of each month for `N` months")
-	fl.IntVar(&f.counts.Yearly, "keep-yearly", 0, "long past: hold the first state of each year for `N` years")
+	fl.IntVar(&f.counts.Monthly, "keep-monthly", 0, "hold the first state of each month for `N` months")
+	fl.IntVar(&f.counts.Yearly, "keep-yearly", 0, "hold the first state of each year for `N` years")
 }
 
 func (f LongPastFlags) given(name string) bool { return f.set != nil && f.set.Changed(name) }
@@ -68,7 +68,7 @@ func (f LongPastFlags) alter(inForce longpast.Rule, other func(*ledger.Charter) 
 // LongPastText says in sentences what a rule keeps, and what that costs.
 func LongPastText(r longpast.Rule) string {
 	if !r.On() {
-		return "The long past is off: no new state is held unasked."
+		return "Monthly and yearly snapshots are off: no new state is held automatically."
 	}
-	return "The long past holds " + r.String() + ". " + longpast.Cost
+	return "The vault holds " + r.String() + ". " + longpast.Cost
 }

@@ -78,8 +78,8 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	cli.TermFlag(fl, &f.retention, "retention", "30d", "minimum time for which every snapshot is kept, such as 30d")
 	cli.TermFlag(fl, &f.cooling, "cooling-off", "14d", "waiting time in which a deletion can be vetoed, such as 14d")
 	cli.TermFlag(fl, &f.trash, "trash", "7d", "how long nodes keep deleted data, so that a deletion can be undone")
-	cli.TermFlag(fl, &f.expiryAfter, "expiry-after", "", "routine expiry: age after which snapshots can be deleted without guardians, such as 90d (default: never)")
-	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "routine expiry: number of newer complete snapshots of the same device and source that must exist")
+	cli.TermFlag(fl, &f.expiryAfter, "expiry-after", "", "automatic expiry: age after which snapshots can be deleted without guardians, such as 90d (default: never)")
+	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "automatic expiry: number of newer complete snapshots of the same device and source that must exist")
 	cli.TermFlag(fl, &f.strictHolds, "strict-holds", "0", strictHoldsHelp)
 	f.past.Define(fl, "on with --expiry-after")
 	DefineAbsentAfter(fl, &f.following, NewVaultsFollow)
@@ -153,7 +153,7 @@ func (f createFlags) protections(c *vault.CreateOptions) (err error) {
 	return errors.Join(err, f.past.Check())
 }
 
-// longPast is on by default where routine expiry could delete the last good backup.
+// longPast is on by default where automatic expiry could delete the last good backup.
 func (f createFlags) longPast() longpast.Rule {
 	if f.expiryAfter == "" {
 		return f.past.Apply(longpast.Rule{})
@@ -161,10 +161,10 @@ func (f createFlags) longPast() longpast.Rule {
 	return f.past.Apply(longpast.Default())
 }
 
-// expiryNewer is how many newer snapshots routine expiry asks for, if nothing else is said.
+// expiryNewer is how many newer snapshots automatic expiry asks for, if nothing else is said.
 const expiryNewer = 7
 
-// expiry is the routine expiry that the flags describe; none without --expiry-after.
+// expiry is the automatic expiry that the flags describe; none without --expiry-after.
 func (f createFlags) expiry() (ledger.Expiry, error) {
 	if f.expiryAfter == "" {
 		return ledger.Expiry{}, nil

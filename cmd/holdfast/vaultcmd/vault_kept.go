@@ -113,7 +113,7 @@ func stayingKit(files []string) string {
 func askAndRemove(ctx context.Context, a *cli.App, k keptkit.Kept) error {
 	if !a.CanAsk() {
 		return exit.WithRemedy(errors.New("the kit was not removed, because words from your copy must be typed first"), exit.Usage,
-			remedy.Stepf("run the same command on a terminal, or use the page: %v", remedy.Command{"ui"}))
+			remedy.Stepf("run the same command on a terminal, or use the web UI: %v", remedy.Command{"ui"}))
 	}
 	cli.Writef(a.Err, "type three words from your copy of the kit, not from a file on this machine\n")
 	for _, file := range k.Removable() {

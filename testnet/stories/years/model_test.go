@@ -248,7 +248,7 @@ func (w *world) unpin(cid string) {
 func (w *world) mostSpace() int {
 	const (
 		redundancy = 2                 // the code 2/4
-		lingers    = keptDays + 7 + 35 // routine expiry and the trash; then a few weekly steps, and late people
+		lingers    = keptDays + 7 + 35 // automatic expiry and the trash; then a few weekly steps, and late people
 		mostTiny   = 128               // logs that compaction leaves alone
 	)
 	total := w.frozen + 2*w.old + len(w.objects)*(small+perEntry) + len(w.locks)*(small+perEntry)

@@ -27,7 +27,7 @@ const (
 	GatewayUncommitted concern.Kind = "gateway_uncommitted" // its commits fail or wait
 	GatewayHolds       concern.Kind = "gateway_holds"       // locked versions lack their holds
 	GatewayLongPast    concern.Kind = "gateway_long_past"   // this month's first state lacks its hold
-	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or routine expiry fails
+	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or automatic expiry fails
 	GatewayLifecycle   concern.Kind = "gateway_lifecycle"   // lifecycle rules are not applied
 	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
 	GatewayUploads     concern.Kind = "gateway_uploads"     // old unfinished uploads take space

@@ -37,13 +37,13 @@ func (pl *Planner) countAllWaits(ctx context.Context, early bool, c *Choice) err
 	return err
 }
 
-// then adds what follows a wait: routine expiry at a time, or a request and its cooling-off.
+// then adds what follows a wait: automatic expiry at a time, or a request and its cooling-off.
 func (w Wait) then(terms ledger.Terms, expires time.Time, early bool) Wait {
 	cooled := w.Until.Add(terms.Cooling)
 	byExpiry := terms.Expiry != (ledger.Expiry{}) && (!early || expires.Before(cooled))
 	switch {
 	case byExpiry && expires.After(w.Until):
-		return Wait{expires, w.Why + ", then routine expiry"}
+		return Wait{expires, w.Why + ", then automatic expiry"}
 	case !byExpiry && terms.Cooling > 0:
 		return Wait{cooled, w.Why + ", then a cooling-off"}
 	}

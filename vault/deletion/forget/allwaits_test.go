@@ -20,10 +20,10 @@ func TestADateCountsWhatFollowsRetention(t *testing.T) {
 		early         bool
 		expires, want time.Duration
 	}{
-		"a request follows":              {plain, false, 0, 44 * day},
-		"routine expiry follows":         {expiring, false, 90 * day, 90 * day},
-		"the owner asks before that":     {expiring, true, 90 * day, 44 * day},
-		"routine expiry is over by then": {expiring, false, 30 * day, 30 * day},
+		"a request follows":                {plain, false, 0, 44 * day},
+		"automatic expiry follows":         {expiring, false, 90 * day, 90 * day},
+		"the owner asks before that":       {expiring, true, 90 * day, 44 * day},
+		"automatic expiry is over by then": {expiring, false, 30 * day, 30 * day},
 	} {
 		if got := (Wait{made.Add(30 * day), "retention"}).then(c.terms, made.Add(c.expires), c.early); got.Until.Sub(made) != c.want {
 			t.Errorf("%s: %+v", name, got)

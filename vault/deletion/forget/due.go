@@ -32,7 +32,7 @@ func (pl *Planner) spareHeld(c *Choice) {
 // run, and not now:
 //
 //   - those whose retention is not over, since no member consents to these;
-//   - those that routine expiry will let go of, if the charter has one: they need nobody's
+//   - those that automatic expiry will let go of, if the charter has one: they need nobody's
 //     approval then. Early asks for them all the same;
 //   - all others while guardians, or the cooling-off, have an earlier request of this
 //     policy before them, and for the length of a cooling-off after a veto. So a job that
@@ -106,9 +106,9 @@ func (pl *Planner) lastStranded(c Choice, stranded map[ident.CID]bool) (ids []st
 
 func (pl *Planner) whyNotExpired(e requests.Expiry, rule ledger.Expiry) string {
 	if e.Enough {
-		return "routine expiry counts from the next snapshot"
+		return "automatic expiry counts from the next snapshot"
 	}
-	why := fmt.Sprintf("routine expiry applies once there are %d newer snapshots", rule.Needs())
+	why := fmt.Sprintf("automatic expiry applies once there are %d newer snapshots", rule.Needs())
 	if pl.requests.EraOf(e.Link) != pl.Chain().Era() {
 		why += " from before " + pl.eraEnded(e.Link) + "; otherwise use --phrase-file"
 	}

@@ -37,7 +37,7 @@ type Forget struct {
 	Refs   []string // beginnings of IDs; the rest counts only without
 	Filter catalog.Filter
 	Policy retention.Policy
-	Early  bool // a policy asks also for what routine expiry would let go of later
+	Early  bool // a policy asks also for what automatic expiry would let go of later
 	AtOnce bool // the owner will end the waits: only holds postpone anything, and what is asked for already counts as unasked
 }
 
@@ -61,7 +61,7 @@ type Choice struct {
 	AllWaits map[ident.CID]Wait
 
 	// Stranded are the IDs of those of Later that no later run will ask for. They are the last from before a key
-	// rotation or a change of members, so routine expiry never counts enough newer ones. They are listed once the
+	// rotation or a change of members, so automatic expiry never counts enough newer ones. They are listed once the
 	// policy has let go of all that will share their fate, so that one request deletes them.
 	Stranded []string
 

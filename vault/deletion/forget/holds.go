@@ -16,7 +16,7 @@ const (
 )
 
 // Holds returns until when the snapshots have to be held that a policy keeps by their time or
-// tag. It leaves out those that routine expiry cannot reach, and those that are held long enough.
+// tag. It leaves out those that automatic expiry cannot reach, and those that are held long enough.
 func (pl *Planner) Holds(c Choice) map[ident.CID]time.Time {
 	now, kept, holds := pl.Options.Now(), pl.History.Kept(), map[ident.CID]time.Time{}
 	for _, g := range c.Groups {

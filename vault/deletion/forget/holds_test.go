@@ -12,7 +12,7 @@ import (
 	"holdfast/snapshot/retention"
 )
 
-// A nightly job runs for four years. Whatever it keeps for longer than routine expiry waits is held, what it
+// A nightly job runs for four years. Whatever it keeps for longer than automatic expiry waits is held, what it
 // lets go is released in the end, and it needs few holds.
 func TestJobHoldsForYears(t *testing.T) {
 	effort.Slow(t)

@@ -34,9 +34,9 @@ func (r Rule) On() bool { return r != Rule{} }
 func (r Rule) Check() error {
 	switch {
 	case r.Monthly < 0 || r.Monthly > mostMonths:
-		return fmt.Errorf("the long past can keep 0 to %d months, not %d", mostMonths, r.Monthly)
+		return fmt.Errorf("monthly snapshots can be kept for 0 to %d months, not %d", mostMonths, r.Monthly)
 	case r.Yearly < 0 || r.Yearly > mostYears:
-		return fmt.Errorf("the long past can keep 0 to %d years, not %d", mostYears, r.Yearly)
+		return fmt.Errorf("yearly snapshots can be kept for 0 to %d years, not %d", mostYears, r.Yearly)
 	}
 	return nil
 }

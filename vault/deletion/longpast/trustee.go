@@ -64,7 +64,7 @@ func (b *Book) Expect(r Rule) {
 	if r == highest {
 		b.End(key)
 	} else {
-		b.Raise(key, fmt.Sprintf("the long past was %v; now it is %v", highest, r))
+		b.Raise(key, fmt.Sprintf("the rule for monthly and yearly states was %v; now it is %v", highest, r))
 	}
 }
 

@@ -108,5 +108,5 @@ func (k Case) Says(states ...ledger.CaseState) int {
 func (k Case) liars() int { return ledger.Faults(k.Members) + k.Strangers }
 
 // NeedsAttention reports whether a person should look at the request: it is open, and is not the
-// routine expiry that the charter has agreed to.
+// automatic expiry that the charter has agreed to.
 func (k Case) NeedsAttention() bool { return k.State.Open() && k.Request.Kind != ledger.RequestExpiry }

@@ -24,7 +24,7 @@ func New(rep *replica.Replica) *Desk {
 
 // Cases asks the members what was requested, the newest first, and hands each member
 // what it has not heard yet. What is certified is what this machine has verified, as
-// of the last Sync. Routine expiries that are finished may be missing: see AllCases.
+// of the last Sync. Automatic expiries that are finished may be missing: see AllCases.
 func (desk *Desk) Cases(ctx context.Context) ([]Case, error) {
 	cases, _, err := desk.CasesHeard(ctx)
 	return cases, err

@@ -11,11 +11,11 @@ import (
 	"holdfast/vault/segments"
 )
 
-// Expiry says when routine expiry takes a snapshot. The members decide; the client only chooses how to ask.
+// Expiry says when automatic expiry takes a snapshot. The members decide; the client only chooses how to ask.
 type Expiry struct {
 	Link history.Link
 	Due  time.Time // the earliest time
-	// Enough says that the charters allow routine expiry and that enough newer snapshots stay.
+	// Enough says that the charters allow automatic expiry and that enough newer snapshots stay.
 	Enough bool
 }
 
@@ -98,7 +98,7 @@ func (desk *Desk) expiry(ctx context.Context, l history.Link, kept ledger.Kept, 
 	return Expiry{l, due, enough}, nil
 }
 
-// ByExpiry parts what is no longer wanted into what the charters' routine expiry lets go
+// ByExpiry parts what is no longer wanted into what the charters' automatic expiry lets go
 // without guardians, and the rest. Members judge a request by the strictest charter since
 // the first of its targets: so what expires is a request for each charter.
 func (desk *Desk) ByExpiry(ctx context.Context, leave []ident.CID, now time.Time) (expired [][]ident.CID, rest []ident.CID, err error) {

@@ -32,7 +32,7 @@ type Asked struct {
 	Kept    int // members that have it
 }
 
-// Request asks for snapshots to be forgotten. What the charter's routine expiry lets
+// Request asks for snapshots to be forgotten. What the charter's automatic expiry lets
 // go is asked for by itself, because it waits for nobody. Owner is the zero key if the
 // words were not given: then the device asks.
 func (desk *Desk) Request(ctx context.Context, leave []catalog.Snapshot, reason string, owner ident.PrivateKey) ([]Asked, error) {
@@ -66,7 +66,7 @@ func (desk *Desk) Request(ctx context.Context, leave []catalog.Snapshot, reason 
 	return out, nil
 }
 
-// RequestRelease is Request without routine expiry, whose age limit no order of a store's owner ends. A member that
+// RequestRelease is Request without automatic expiry, whose age limit no order of a store's owner ends. A member that
 // has joined or was remade counts that age from its own first sight.
 func (desk *Desk) RequestRelease(ctx context.Context, leave []catalog.Snapshot, reason string, owner ident.PrivateKey) ([]Asked, error) {
 	ids := make([]ident.CID, len(leave))

@@ -36,7 +36,7 @@ type Job struct {
 	Live     []ident.CID // oldest first
 }
 
-// NewJob has routine expiry after a time, and no guardians.
+// NewJob has automatic expiry after a time, and no guardians.
 func NewJob(t *testing.T, after time.Duration) *Job {
 	t.Helper()
 	j := &Job{Segments: map[ident.CID][]ident.CID{}, Chamber: NewChamberOf(t, 4, 0, func(c *ledger.Charter) {

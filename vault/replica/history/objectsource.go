@@ -8,7 +8,7 @@ import (
 // objectPrefix begins the source of an entry that put has made.
 const objectPrefix = "object"
 
-// NewObjectSource returns a source that no other snapshot has. Routine expiry takes only snapshots that have newer
+// NewObjectSource returns a source that no other snapshot has. Automatic expiry takes only snapshots that have newer
 // ones of their source.
 //
 // SPEC: The `source` of an entry that stores objects is the ASCII text `object` and 10 random bytes.

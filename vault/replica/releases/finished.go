@@ -15,7 +15,7 @@ import (
 // This file holds the rule of when a release is finished. Its certificate and request are then dropped, and only
 // what it has taken is remembered. A release that can still be undone, or that is news, is never finished.
 //
-// SPEC: A client may drop the certificate of a device's routine expiry once members vouch for state 2
+// SPEC: A client may drop the certificate of a device's automatic expiry once members vouch for state 2
 // past their `until`.
 
 // finishBatch is how many requests must be due before the members are asked about them.
@@ -24,7 +24,7 @@ const finishBatch = 32
 // Lanes is the entries that a device knows, by lane.
 type Lanes = map[ident.PublicKey][]history.Link
 
-// Finish drops the certificates of routine expiries that are finished, and reports whether there were any.
+// Finish drops the certificates of automatic expiries that are finished, and reports whether there were any.
 func (r *Set) Finish(ctx context.Context, c poll.Council, lanes Lanes, charters CharterBy) bool {
 	due := r.pastTrash(c.Now(), charters)
 	if len(due) < finishBatch || !r.archive.isVouched(c) {
@@ -61,7 +61,7 @@ func (r *Set) Finish(ctx context.Context, c poll.Council, lanes Lanes, charters 
 	return found
 }
 
-// pastTrash returns the releases of the undisturbed routine expiries whose trash time may be over, by request.
+// pastTrash returns the releases of the undisturbed automatic expiries whose trash time may be over, by request.
 func (r *Set) pastTrash(now time.Time, charters CharterBy) map[ident.CID][]ident.CID {
 	due := r.ByRequest()
 	maps.DeleteFunc(due, func(request ident.CID, ids []ident.CID) bool {

@@ -10,12 +10,12 @@ import (
 	"holdfast/p2p/poll"
 )
 
-// This file holds the rule of when routine expiry is far larger than usual. A job takes snapshots as they come due,
+// This file holds the rule of when automatic expiry is far larger than usual. A job takes snapshots as they come due,
 // and now and then a weekly or monthly one: those of a few days, however many machines it serves. What keep rules
 // have kept is of many days. The rule adds up a day's requests, so splitting one does not help, and nothing that a
 // key did before raises the bar.
 //
-// SPEC: Routine expiry is far larger than usual if, within 23 hours, one key's requests take old snapshots that were
+// SPEC: Automatic expiry is far larger than usual if, within 23 hours, one key's requests take old snapshots that were
 // made on more than 10 different days. A snapshot is old 3 days after `after`. If `after` is under 8 days, an eighth
 // of it stands for a day.
 
@@ -27,7 +27,7 @@ const (
 	ownDays = 3
 )
 
-// Expiry is a request for routine expiry that was carried out.
+// Expiry is a request for automatic expiry that was carried out.
 type Expiry struct {
 	Request ledger.Request
 	At      time.Time

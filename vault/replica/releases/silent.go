@@ -8,8 +8,8 @@ import (
 	"holdfast/vault/replica/history"
 )
 
-// This file holds the rule of when routine expiry is news: if it has taken snapshots of a device that
-// had made none for longer than routine expiry waits. A policy finds nothing more there to let go of:
+// This file holds the rule of when automatic expiry is news: if it has taken snapshots of a device that
+// had made none for longer than automatic expiry waits. A policy finds nothing more there to let go of:
 // who does takes what may be the last of that machine.
 //
 // The owner's key can bring in members who, with f liars, choose the median time of a certificate. So a

@@ -10,7 +10,7 @@ import (
 	"holdfast/vault/replica/history"
 )
 
-// Unusual returns the requests for routine expiry that are news to a device: those that are far larger than
+// Unusual returns the requests for automatic expiry that are news to a device: those that are far larger than
 // usual, and those that have taken snapshots of a silent device.
 func (r *Set) Unusual(c poll.Council, lanes Lanes, charters CharterBy) map[ident.CID]bool {
 	if len(r.Certs) == 0 {
