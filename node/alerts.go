@@ -32,12 +32,12 @@ const (
 
 // Alert is one thing that an operator should know about a node.
 type Alert struct {
-	Severity Severity  `json:"severity"`
-	Category string    `json:"category"` // volume, space, disk, clock, certificate, allowance, configuration, network, segments, margin, backups, eviction, votes, state
-	Text     string    `json:"text"`     // one sentence, without any raw error
-	Hint     string    `json:"hint,omitempty"`
+	Severity Severity  `json:"severity"`         // how urgent it is
+	Category string    `json:"category"`         // volume, space, disk, clock, certificate, allowance, configuration, network, segments, margin, backups, eviction, votes, state
+	Text     string    `json:"text"`             // one sentence, without any raw error
+	Hint     string    `json:"hint,omitempty"`   // the next step
 	Detail   string    `json:"detail,omitempty"` // the error or the addresses behind it
-	Since    time.Time `json:"since"`
+	Since    time.Time `json:"since"`            // when the alert began
 
 	Remedy remedy.Remedy `json:"remedy,omitzero"` // the step that hint words
 

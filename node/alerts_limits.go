@@ -15,9 +15,9 @@ import (
 
 // LimitStatus is how much is used of something of which a node keeps only so many.
 type LimitStatus struct {
-	What string `json:"what"`
-	Used int64  `json:"used"`
-	Most int64  `json:"most"`
+	What string `json:"what"` // is counted
+	Used int64  `json:"used"` // how many are kept now
+	Most int64  `json:"most"` // the limit
 }
 
 // The limits that a status names.

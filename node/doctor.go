@@ -31,10 +31,10 @@ const (
 
 // Finding is what one check has found out.
 type Finding struct {
-	Check  string `json:"check"`
-	Result Result `json:"result"`
-	Text   string `json:"text"`
-	Hint   string `json:"hint,omitempty"`
+	Check  string `json:"check"`          // its name
+	Result Result `json:"result"`         // of the check
+	Text   string `json:"text"`           // what it has found, in words
+	Hint   string `json:"hint,omitempty"` // the next step
 
 	Remedy remedy.Remedy `json:"remedy,omitzero"` // the step that hint words
 }

@@ -14,8 +14,8 @@ import (
 
 // LogStatus counts the logs of buckets that no certified shard holds yet. They are not audited or repaired.
 type LogStatus struct {
-	Files int64 `json:"files"`
-	Bytes int64 `json:"bytes"`
+	Files int64 `json:"files"` // one for each log
+	Bytes int64 `json:"bytes"` // their size
 }
 
 func (n *Node) logKeeper() *upkeep.LogKeeper {

@@ -23,14 +23,14 @@ import (
 
 // ReachStatus is whether others can dial this node.
 type ReachStatus struct {
-	State   string    `json:"state"` // open, partly, relayed, shut, or unknown
-	Since   time.Time `json:"since,omitzero"`
-	Checked time.Time `json:"checked,omitzero"`
+	State   string    `json:"state"`             // open, partly, relayed, shut, or unknown
+	Since   time.Time `json:"since,omitzero"`    // when this state began
+	Checked time.Time `json:"checked,omitzero"`  // when it was last tested
 	Asked   int       `json:"asked"`             // nodes that were asked to dial this one, and have answered
 	Reached int       `json:"reached"`           // of these, got through
 	Seen    []string  `json:"seen_at,omitempty"` // IP addresses at which they see this node
-	Text    string    `json:"text"`
-	Router  string    `json:"router,omitempty"` // what came of asking the router to pass the port on
+	Text    string    `json:"text"`              // the state in words
+	Router  string    `json:"router,omitempty"`  // what came of asking the router to pass the port on
 
 	Relays   []RelayStatus `json:"relays,omitempty"`   // through which others reach this node
 	Via      []string      `json:"via,omitempty"`      // its complete addresses through these relays

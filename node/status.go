@@ -43,32 +43,32 @@ func volumeStates() []string {
 
 // Status is what a node says of itself to its operator.
 type Status struct {
-	Node     string        `json:"node"`
+	Node     string        `json:"node"` // its key
 	PeerID   string        `json:"peer_id"`
-	Operator string        `json:"operator"`
-	Name     string        `json:"name"`
+	Operator string        `json:"operator"` // its operator's key
+	Name     string        `json:"name"`     // of its operator
 	Network  string        `json:"network"`
 	Zone     string        `json:"zone"`
-	Version  string        `json:"version"`
-	State    string        `json:"state"`
-	Reason   string        `json:"reason,omitempty"`
-	PID      int           `json:"pid"`
-	Started  time.Time     `json:"started"`
+	Version  string        `json:"version"`          // of its program
+	State    string        `json:"state"`            // of the node
+	Reason   string        `json:"reason,omitempty"` // for that state
+	PID      int           `json:"pid"`              // of its process
+	Started  time.Time     `json:"started"`          // when the process began
 	Expires  time.Time     `json:"certificate_expires"`
-	Serial   int64         `json:"certificate_serial"`
-	Addrs    []string      `json:"addrs"`
-	Peers    int           `json:"peers"`
-	Skew     float64       `json:"clock_skew_seconds"` // this clock less the peers' median
-	ClockBad bool          `json:"clock_unusable,omitempty"`
-	Doubt    string        `json:"clock_doubt,omitempty"` // why the clock is not believed
-	Capacity int64         `json:"capacity"`
-	Used     int64         `json:"used"`
-	Free     int64         `json:"free"`
-	Shards   int64         `json:"shards"`
-	Trash    int64         `json:"trash"`           // bytes of Used
-	Budget   int64         `json:"deletion_budget"` // bytes that may be erased in 24 hours
-	Erased   int64         `json:"erased_24h"`      // bytes that were
-	Vaults   []VaultStatus `json:"vaults"`
+	Serial   int64         `json:"certificate_serial"`       // the number of its certificate
+	Addrs    []string      `json:"addrs"`                    // at which others dial it
+	Peers    int           `json:"peers"`                    // to which it is connected
+	Skew     float64       `json:"clock_skew_seconds"`       // this clock less the peers' median
+	ClockBad bool          `json:"clock_unusable,omitempty"` // it distrusts its clock, and deletes nothing
+	Doubt    string        `json:"clock_doubt,omitempty"`    // why the clock is not believed
+	Capacity int64         `json:"capacity"`                 // bytes that it offers
+	Used     int64         `json:"used"`                     // bytes of those
+	Free     int64         `json:"free"`                     // bytes that it can still take
+	Shards   int64         `json:"shards"`                   // that it holds
+	Trash    int64         `json:"trash"`                    // the part of used that waits to be erased
+	Budget   int64         `json:"deletion_budget"`          // bytes that may be erased in 24 hours
+	Erased   int64         `json:"erased_24h"`               // bytes that were
+	Vaults   []VaultStatus `json:"vaults"`                   // what it keeps of each
 
 	Backups *backupwatch.Report `json:"backups,omitempty"` // of the participants of a closed network
 
@@ -82,21 +82,21 @@ type Status struct {
 	Announce        int `json:"announcements_due"`     // vaults that the network is to be told of
 	AnnounceOverdue int `json:"announcements_overdue"` // of these, since so long that they are hard to find
 
-	// IllCoded are segments whose writers have coded them wrongly: they are not repaired.
+	// These segments are not repaired, because their writers have coded them wrongly.
 	IllCoded []upkeep.IllCodedStatus `json:"ill_coded,omitempty"`
 
-	Volumes []volume.Status     `json:"volumes"`
-	Repair  upkeep.RepairStatus `json:"repair"`
-	Traffic traffic.Status      `json:"traffic"`
-	Alerts  []Alert             `json:"alerts"`
+	Volumes []volume.Status     `json:"volumes"`         // its disks
+	Repair  upkeep.RepairStatus `json:"repair"`          // what it rebuilds as a member
+	Traffic traffic.Status      `json:"traffic"`         // what it has moved since its start
+	Alerts  []Alert             `json:"alerts"`          // what its operator should know
 	Limits  []LimitStatus       `json:"limits"`          // of what others can use up
 	Drain   *drain.Status       `json:"drain,omitempty"` // of a node that gives away what it holds
 
 	PartialDrain *drain.PartialStatus `json:"partial_drain,omitempty"` // until its space has returned
 
 	Standing []upkeep.Standing  `json:"standing"` // by vault: what its members say of this node
-	Audits   AuditStatus        `json:"audits"`
-	Scrub    volume.ScrubStatus `json:"scrub"`
+	Audits   AuditStatus        `json:"audits"`   // what it has found as a member
+	Scrub    volume.ScrubStatus `json:"scrub"`    // how far it has read its own shards
 
 	owned    ownedVaults // behind Backups; nil if the volumes could not be read
 	largest  policy.LargestUser
@@ -109,28 +109,28 @@ type Status struct {
 
 // AuditStatus is what this node, as a member, has found of the holders of its vaults.
 type AuditStatus struct {
-	Holders  int   `json:"holders"`
-	Suspect  int   `json:"suspect"` // do not serve now
-	Gone     int   `json:"gone"`    // have not served for too long
-	Missing  int64 `json:"missing"` // shards that their holders do not have
-	Issued   int64 `json:"issued"`  // groups that were asked for
-	Passed   int64 `json:"passed"`  // groups that were proved
-	Failed   int64 `json:"failed"`  // shards that were found missing
-	Timeouts int64 `json:"timeouts"`
+	Holders  int   `json:"holders"`  // that it audits
+	Suspect  int   `json:"suspect"`  // do not serve now
+	Gone     int   `json:"gone"`     // have not served for too long
+	Missing  int64 `json:"missing"`  // shards that their holders do not have
+	Issued   int64 `json:"issued"`   // groups that were asked for
+	Passed   int64 `json:"passed"`   // groups that were proved
+	Failed   int64 `json:"failed"`   // shards that were found missing
+	Timeouts int64 `json:"timeouts"` // rounds without an answer
 }
 
 // VaultStatus is what a node keeps of one vault.
 type VaultStatus struct {
 	Vault  string `json:"vault"`
-	Member bool   `json:"member"`
-	Bytes  int64  `json:"bytes"`
-	Shards int64  `json:"shards"`
+	Member bool   `json:"member"`          // this node votes in the vault
+	Bytes  int64  `json:"bytes"`           // that the vault uses here
+	Shards int64  `json:"shards"`          // that this node holds
 	Quota  int64  `json:"quota,omitempty"` // the limit that is in force; 0 for none
 
-	Custody *CustodyStatus        `json:"custody,omitempty"` // of a member: see there
-	Catalog *CatalogStatus        `json:"catalog,omitempty"` // likewise
+	Custody *CustodyStatus        `json:"custody,omitempty"` // of a member: how safe the segments are
+	Catalog *CatalogStatus        `json:"catalog,omitempty"` // of a member: what the ledger has
 	Holders []HolderStatus        `json:"holders,omitempty"` // of a member: all that were audited, by node
-	Voters  *members.VotersStatus `json:"voters,omitempty"`  // of a member: there if any has lost its votes
+	Voters  *members.VotersStatus `json:"voters,omitempty"`  // of a member, if any member has lost its votes
 
 	*margin.Report              // of a member: by its own audits
 	losses         *vaultMargin // behind Report
@@ -146,28 +146,28 @@ type VaultStatus struct {
 // holds what, and by which holders are there. The margin of a segment is how many of
 // its shards can still be lost.
 type CustodyStatus struct {
-	Segments int64   `json:"segments"`
+	Segments int64   `json:"segments"`      // in the vault
 	Target   int     `json:"target_margin"` // n-k
 	Worst    int     `json:"worst_margin"`  // below 0 if a segment is lost
 	Margins  []int64 `json:"margins"`       // Margins[i] segments have margin i; a lost one has none
 	Below    int64   `json:"below_target"`  // segments that lack a shard
 	AtRisk   int64   `json:"at_risk"`       // of these, have a margin of 2 at most, or are lost
-	Lost     int64   `json:"unrecoverable"`
+	Lost     int64   `json:"unrecoverable"` // segments with too few shards to be rebuilt
 }
 
 // HolderStatus is what a member's audits have found of a holder: see audit.Holder.
 type HolderStatus struct {
-	Node     string    `json:"node"`
-	State    string    `json:"state"`
-	Since    time.Time `json:"since,omitzero"`
-	Proof    time.Time `json:"proof,omitzero"`
-	Weight   int       `json:"weight"`
-	Why      string    `json:"why,omitempty"`
-	Shards   int64     `json:"shards"`
-	Missing  int64     `json:"missing"`
-	Passed   int64     `json:"passed"`
-	Failed   int64     `json:"failed"`
-	Timeouts int64     `json:"timeouts"`
+	Node     string    `json:"node"`           // its key
+	State    string    `json:"state"`          // of the holder
+	Since    time.Time `json:"since,omitzero"` // when this state began
+	Proof    time.Time `json:"proof,omitzero"` // when it last proved what it holds
+	Weight   int       `json:"weight"`         // how much it is trusted with new shards, of 1000
+	Why      string    `json:"why,omitempty"`  // what keeps state and weight from the best
+	Shards   int64     `json:"shards"`         // that the ledger places with it
+	Missing  int64     `json:"missing"`        // of these, that it does not have
+	Passed   int64     `json:"passed"`         // groups that it has proved
+	Failed   int64     `json:"failed"`         // shards that were found missing
+	Timeouts int64     `json:"timeouts"`       // rounds without an answer
 }
 
 // state says how the node is, and why.

@@ -20,14 +20,14 @@ const (
 
 // NodeState is how a node is.
 type NodeState struct {
-	Name     string       `json:"name"`
-	Operator string       `json:"operator"`
+	Name     string       `json:"name"`     // of the node
+	Operator string       `json:"operator"` // its operator's name
 	Zone     string       `json:"zone"`
-	Addr     string       `json:"addr"`
-	Dir      string       `json:"dir"`
-	PID      int          `json:"pid,omitempty"`
-	State    string       `json:"state"`
-	Status   *node.Status `json:"status,omitempty"`
+	Addr     string       `json:"addr"`             // at which it is dialled
+	Dir      string       `json:"dir"`              // the node's folder
+	PID      int          `json:"pid,omitempty"`    // of its process
+	State    string       `json:"state"`            // of the process
+	Status   *node.Status `json:"status,omitempty"` // as the node reports it
 }
 
 const statusLimit = 2 * time.Second

@@ -4,7 +4,7 @@ package messages
 type Rewind struct {
 	Bucket   string `json:"bucket"`
 	Prefix   string `json:"prefix,omitempty"` // if only the keys below it are rewound
-	To       Time   `json:"to,omitzero"`
+	To       Time   `json:"to,omitzero"`      // the time to which the bucket returns
 	Existed  bool   `json:"existed"`          // at that time; if not, the bucket is removed, or the prefix is emptied
 	Remade   bool   `json:"remade,omitempty"` // with a prefix: the bucket was deleted and made again since
 	Back     Count  `json:"back"`             // objects that come back
@@ -20,12 +20,12 @@ type Rewind struct {
 	Closed  *ClosedAccess `json:"left_closed,omitzero"` // what stays less open than it was then
 	Exposed int64         `json:"exposed,omitzero"`     // versions that come back under settings which are more open than those of then
 
-	Prefixes  int   `json:"prefixes,omitempty"` // in the list
-	Since     *Time `json:"since,omitzero"`     // in place of to
-	Until     *Time `json:"until,omitzero"`
+	Prefixes  int   `json:"prefixes,omitempty"`  // in the list
+	Since     *Time `json:"since,omitzero"`      // in place of to
+	Until     *Time `json:"until,omitzero"`      // with --since: later changes are left alone
 	Conflicts int64 `json:"conflicts"`           // each has had a line of its own
 	UndoSince *Time `json:"undo_since,omitzero"` // after --since or --missing: with undo_until and --key :rewind, it undoes this
-	UndoUntil *Time `json:"undo_until,omitzero"`
+	UndoUntil *Time `json:"undo_until,omitzero"` // the end of the span that undo_since begins
 
 	IdleKeys       []string `json:"unmatched_keys,omitempty"`  // values of --key that match no change
 	FurtherKeys    []string `json:"further_keys,omitempty"`    // values of --key for what else that key's holder could have done
@@ -36,17 +36,17 @@ type Rewind struct {
 func (Rewind) MessageType() string { return "bucket_rewind" }
 
 type Count struct {
-	Objects int64 `json:"objects"`
-	Bytes   int64 `json:"bytes"`
+	Objects int64 `json:"objects"` // how many there are
+	Bytes   int64 `json:"bytes"`   // their size
 }
 
 // ClosedAccess is what a rewind does not open again.
 type ClosedAccess struct {
-	Policy  bool   `json:"policy"`
-	Block   bool   `json:"public_access_block"`
-	ACL     bool   `json:"bucket_acl"`       // or the bucket's owner
-	Objects int64  `json:"objects"`          // versions and unfinished uploads with a narrower ACL
-	Reopen  string `json:"reopen,omitempty"` // the command that opens it, unless the rewind is still to come
+	Policy  bool   `json:"policy"`              // the bucket's policy stays less open
+	Block   bool   `json:"public_access_block"` // its public access block stays stricter
+	ACL     bool   `json:"bucket_acl"`          // or the bucket's owner
+	Objects int64  `json:"objects"`             // versions and unfinished uploads with a narrower ACL
+	Reopen  string `json:"reopen,omitempty"`    // the command that opens it, unless the rewind is still to come
 
 	Opens []string `json:"opens"` // what that command would do, also to what the owner has closed
 }
@@ -54,7 +54,7 @@ type ClosedAccess struct {
 // RewindKey is printed by bucket rewind for each conflict, and with --list for each object or setting that changes.
 type RewindKey struct {
 	Bucket   string `json:"bucket"`
-	Key      string `json:"key"`
+	Key      string `json:"key"`                       // of the object
 	Setting  bool   `json:"setting,omitempty"`         // key is the name of a setting
 	Action   string `json:"action"`                    // back, changed, gone, other or none
 	Conflict string `json:"conflict,omitempty"`        // changed_again, changed_between or irreversible

@@ -8,8 +8,8 @@ import (
 
 // Charter is printed by vault change.
 type Charter struct {
-	State   string       `json:"state"` // done, requested or waits
-	Number  int64        `json:"number"`
+	State   string       `json:"state"`   // done, requested or waits
+	Number  int64        `json:"number"`  // of the charter
 	Charter string       `json:"charter"` // the charter's CID
 	Version int64        `json:"charter_version"`
 	Lowers  []string     `json:"lowers"` // how the change lowers protection
@@ -24,10 +24,10 @@ type Charter struct {
 func (Charter) MessageType() string { return "charter" }
 
 type RescueVotes struct {
-	Lost    []string `json:"votes_lost"` // the members that have lost them
-	Kept    int      `json:"votes_kept"`
-	Needed  int      `json:"votes_needed"`
-	Certain bool     `json:"certain"` // nothing that was acknowledged can be left out
+	Lost    []string `json:"votes_lost"`   // the members that have lost them
+	Kept    int      `json:"votes_kept"`   // members that still have their votes
+	Needed  int      `json:"votes_needed"` // members that make a quorum
+	Certain bool     `json:"certain"`      // nothing that was acknowledged can be left out
 }
 
 type Voided struct {
@@ -79,10 +79,10 @@ type FollowStep struct {
 
 // Due is something that a closed network asks of a vault's charter.
 type Due struct {
-	Kind      follow.Kind `json:"kind"` // arrives, leaves, removed, gone, new_node, renew or hands_over
-	Name      string      `json:"name"` // of the operator, by its own word
-	Key       string      `json:"key"`
+	Kind      follow.Kind `json:"kind"`                 // arrives, leaves, removed, gone, new_node, renew or hands_over
+	Name      string      `json:"name"`                 // of the operator, by its own word
+	Key       string      `json:"key"`                  // of the operator
 	InvitedBy string      `json:"invited_by,omitempty"` // the name and fingerprint of a newcomer's inviter
-	Urgent    bool        `json:"urgent"`
+	Urgent    bool        `json:"urgent"`               // the change should not wait
 	Message   string      `json:"message"`
 }

@@ -6,7 +6,7 @@ import "holdfast/internal/remedy"
 type Failure struct {
 	Code    int           `json:"code"` // the exit code
 	Message string        `json:"message"`
-	Error   FailureDetail `json:"error"`
+	Error   FailureDetail `json:"error"`             // the details
 	WaysOn  []Way         `json:"ways_on,omitempty"` // what can be done if too few members vote
 
 	Remedies remedy.Plan `json:"remedies,omitempty"` // the steps that the hint words
@@ -24,23 +24,23 @@ type FailureDetail struct {
 
 // Way is one way to get backups going again in a vault without a quorum.
 type Way struct {
-	Name  string    `json:"way"` // new_vault, rescue or new_disk
-	Text  string    `json:"text"`
-	Steps []WayStep `json:"steps"`
+	Name  string    `json:"way"`   // new_vault, rescue or new_disk
+	Text  string    `json:"text"`  // the way in words
+	Steps []WayStep `json:"steps"` // what to do, in order
 }
 
 // WayStep is a command, or with Text alone something to do by hand.
 type WayStep struct {
-	Text    string `json:"text,omitempty"`
-	Command string `json:"command,omitempty"`
+	Text    string `json:"text,omitempty"`    // the step in words
+	Command string `json:"command,omitempty"` // to type; absent for a step by hand
 }
 
 // Unread is printed by backup, on standard error, for each item that it could not read.
 type Unread struct {
 	During string `json:"during"` // archival
-	Item   string `json:"item"`
+	Item   string `json:"item"`   // its path
 	Path
-	Error      UnreadCause `json:"error"`
+	Error      UnreadCause `json:"error"`      // why it could not be read
 	Attributes bool        `json:"attributes"` // only extended attributes are missing
 }
 

@@ -4,10 +4,10 @@ import "holdfast/gateway"
 
 // AccessKey is printed by s3 key list for each access key, by s3 key change, and by s3 key remove as "s3_key_removed".
 type AccessKey struct {
-	Name          string   `json:"name"`
+	Name          string   `json:"name"` // of the access key
 	ID            string   `json:"access_key_id"`
-	Allow         []string `json:"allow"`
-	CreateBuckets bool     `json:"create_buckets"`
+	Allow         []string `json:"allow"`             // its rights, as --allow takes them
+	CreateBuckets bool     `json:"create_buckets"`    // it may create buckets
 	Revoked       []string `json:"revoked,omitempty"` // derived keys, each as an ID, or as a time and BUCKET/PREFIX/
 
 	NoDerivedLocks bool `json:"no_derived_locks,omitempty"` // its derived keys set no lock beyond a bucket's default
@@ -27,8 +27,8 @@ func (m AccessKey) MessageType() string {
 type KeyAdded struct {
 	AccessKey
 	Secret   string `json:"secret_access_key,omitempty"` // unless it was given with --secret-file
-	Endpoint string `json:"endpoint"`
-	Region   string `json:"region"`
+	Endpoint string `json:"endpoint"`                    // the URL for S3 clients
+	Region   string `json:"region"`                      // the region for S3 clients
 }
 
 // MessageType implements Message.
@@ -39,9 +39,9 @@ type GatewayService struct {
 	Vault     string `json:"vault"`
 	Unit      string `json:"unit"`
 	Scheduler string `json:"scheduler"`
-	Endpoint  string `json:"endpoint,omitempty"`
-	Log       string `json:"log"`     // says where the log is
-	Lasting   bool   `json:"lasting"` // the gateway starts after a reboot without a login; false in a dry run
+	Endpoint  string `json:"endpoint,omitempty"` // the URL for clients
+	Log       string `json:"log"`                // says where the log is
+	Lasting   bool   `json:"lasting"`            // the gateway starts after a reboot without a login; false in a dry run
 	DryRun    bool   `json:"dry_run"`
 
 	Door string `json:"-"`

@@ -32,7 +32,7 @@ func (t *Time) OrZero() time.Time {
 
 // Path is embedded in a message about a file.
 type Path struct {
-	Text   string `json:"path"`
+	Text   string `json:"path"`               // of the file or folder
 	Base64 string `json:"path_b64,omitempty"` // if the path is not UTF-8
 }
 

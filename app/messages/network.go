@@ -2,12 +2,12 @@ package messages
 
 // Invitation is printed by network invite.
 type Invitation struct {
-	Code     string `json:"code"` // the line to send; it is a secret
-	Name     string `json:"name"`
-	Merchant bool   `json:"merchant"`
-	Quota    int64  `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
-	Expires  Time   `json:"expires,omitzero"`
-	Scope    string `json:"scope"` // from where its addresses work: machine, local or internet
+	Code     string `json:"code"`             // the line to send; it is a secret
+	Name     string `json:"name"`             // of the invited participant
+	Merchant bool   `json:"merchant"`         // the participant runs no node
+	Quota    int64  `json:"quota,omitempty"`  // a merchant's bytes on each node; 0 for no limit
+	Expires  Time   `json:"expires,omitzero"` // when the invitation ends
+	Scope    string `json:"scope"`            // from where its addresses work: machine, local or internet
 }
 
 // MessageType implements Message.
@@ -20,29 +20,29 @@ type Entered struct {
 
 	Network     string       `json:"network"`
 	ID          string       `json:"network_id"`
-	Name        string       `json:"name"`
+	Name        string       `json:"name"` // of this participant
 	Fingerprint string       `json:"fingerprint"`
-	Role        string       `json:"role"`            // operator or merchant
-	Quota       int64        `json:"quota,omitempty"` // a merchant's bytes on each node; 0 for no limit
-	InvitedBy   *Participant `json:"invited_by,omitempty"`
-	Node        *EnteredNode `json:"node,omitempty"` // a merchant has none
+	Role        string       `json:"role"`                 // operator or merchant
+	Quota       int64        `json:"quota,omitempty"`      // a merchant's bytes on each node; 0 for no limit
+	InvitedBy   *Participant `json:"invited_by,omitempty"` // the inviter; the founder has none
+	Node        *EnteredNode `json:"node,omitempty"`       // a merchant has none
 }
 
 // MessageType implements Message.
 func (m Entered) MessageType() string { return m.Type }
 
 type EnteredNode struct {
-	Dir         string   `json:"dir"`
+	Dir         string   `json:"dir"`                    // the node's folder
 	Offered     int64    `json:"offered"`                // bytes
 	OperatorKey string   `json:"operator_key,omitempty"` // the file, unless it has been put away
-	Service     string   `json:"service,omitempty"`
-	Running     bool     `json:"running"`
-	Reach       string   `json:"reach,omitempty"`  // open, partly, relayed, shut or unknown
-	Relays      []string `json:"relays,omitempty"` // the names of their operators
+	Service     string   `json:"service,omitempty"`      // the name of its service
+	Running     bool     `json:"running"`                // the node runs now
+	Reach       string   `json:"reach,omitempty"`        // open, partly, relayed, shut or unknown
+	Relays      []string `json:"relays,omitempty"`       // the names of their operators
 }
 
 type Participant struct {
-	Name        string `json:"name"`
+	Name        string `json:"name"` // of the participant
 	Fingerprint string `json:"fingerprint"`
 }
 

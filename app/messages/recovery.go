@@ -13,14 +13,14 @@ type Claimed struct {
 	Name      string          `json:"name"` // of the vault on this machine
 	Vault     string          `json:"vault"`
 	Network   string          `json:"network"`
-	Rights    ledger.Rights   `json:"rights"`
-	Snapshots int             `json:"snapshots"`
-	Buckets   []string        `json:"buckets,omitempty"`
-	Kinds     datakind.Report `json:"kinds"` // what was found; with --target, what is restored
+	Rights    ledger.Rights   `json:"rights"`            // of this machine
+	Snapshots int             `json:"snapshots"`         // in the vault
+	Buckets   []string        `json:"buckets,omitempty"` // the names of the vault's buckets
+	Kinds     datakind.Report `json:"kinds"`             // what was found; with --target, what is restored
 
-	Freshness          string      `json:"freshness"` // how sure it is that no newer snapshot exists
-	Answers            int         `json:"answers"`   // members that answered
-	Members            int         `json:"members"`
+	Freshness          string      `json:"freshness"`            // how sure it is that no newer snapshot exists
+	Answers            int         `json:"answers"`              // members that answered
+	Members            int         `json:"members"`              // of the vault
 	Silent             []string    `json:"silent"`               // members that did not answer
 	Refused            denial.List `json:"refused,omitempty"`    // members that answer and refuse
 	ClockOffsetSeconds float64     `json:"clock_offset_seconds"` // by which this machine's clock is ahead of the members'
@@ -31,8 +31,8 @@ func (m Claimed) MessageType() string { return m.Type }
 
 // NextStep is printed by recover, after a restore of all hosts, for each thing to do next, in order.
 type NextStep struct {
-	Kind    string `json:"kind"` // put_back, load_dump, join, move or setup
-	Text    string `json:"text"`
+	Kind    string `json:"kind"`              // put_back, load_dump, join, move or setup
+	Text    string `json:"text"`              // the step in words
 	Command string `json:"command,omitempty"` // for sh; absent if only the owner knows it, and a comment if a newer dump replaces it
 }
 

@@ -19,30 +19,30 @@ type Item struct {
 
 // Result is what the new vault has after a pass.
 type Result struct {
-	Kinds    datakind.Report `json:"kinds"`
+	Kinds    datakind.Report `json:"kinds"`           // what is carried of each kind of data
 	Lost     int64           `json:"lost"`            // items that cannot be carried
 	Doubts   []string        `json:"doubts"`          // why the old vault may have data that is not carried
 	Sent     int64           `json:"bytes_carried"`   // in this run, before redundancy
 	ReadBack int64           `json:"bytes_read_back"` // in this run
 	Thin     bool            `json:"thin"`            // a copy lacks a safe margin
-	Behind   Behind          `json:"stayed_behind"`
+	Behind   Behind          `json:"stayed_behind"`   // what the new vault does not get
 }
 
 // Behind is what the new vault does not get.
 type Behind struct {
-	Past        bool     `json:"bucket_past"`       // earlier states of the buckets, for rewinds
-	Deleted     int      `json:"deleted_snapshots"` // some of which may be in the trash
-	Checkpoints int      `json:"checkpoints"`       // that a later snapshot has replaced
-	Devices     []Device `json:"devices"`           // that must join the new vault
-	Quorum      bool     `json:"old_has_quorum"`    // without one, nothing can be deleted from the old vault
-	NoRoom      int      `json:"without_room"`      // snapshots and held states that the nodes have no room for
-	Buckets     bool     `json:"buckets_without_room"`
+	Past        bool     `json:"bucket_past"`          // earlier states of the buckets, for rewinds
+	Deleted     int      `json:"deleted_snapshots"`    // some of which may be in the trash
+	Checkpoints int      `json:"checkpoints"`          // that a later snapshot has replaced
+	Devices     []Device `json:"devices"`              // that must join the new vault
+	Quorum      bool     `json:"old_has_quorum"`       // without one, nothing can be deleted from the old vault
+	NoRoom      int      `json:"without_room"`         // snapshots and held states that the nodes have no room for
+	Buckets     bool     `json:"buckets_without_room"` // the nodes have no space for the buckets
 }
 
 // Device is a machine that has used the old vault.
 type Device struct {
-	Name    string        `json:"name"`
-	Rights  ledger.Rights `json:"rights"`
+	Name    string        `json:"name"`    // of the device
+	Rights  ledger.Rights `json:"rights"`  // that it had
 	Gateway bool          `json:"gateway"` // it has written the buckets
 
 	Key ident.PublicKey `json:"-"`

@@ -48,8 +48,8 @@ func Sum(disks []Disk) Disk {
 
 // Taker is one thing that takes space on a disk.
 type Taker struct {
-	Kind  string `json:"kind"` // data, trash, leftovers, logs or other; unknown if a seat has not answered
-	Bytes int64  `json:"bytes"`
+	Kind  string `json:"kind"`  // data, trash, leftovers, logs or other; unknown if a seat has not answered
+	Bytes int64  `json:"bytes"` // that it takes
 }
 
 // Takers lists what takes the part of the disk that is not free. It leaves out what takes nothing.
@@ -77,11 +77,11 @@ func (d Disk) TakersText() string {
 
 // DiskJSON is one file system of this machine's store.
 type DiskJSON struct {
-	Folders []string `json:"folders"`
-	Size    int64    `json:"size"`
-	Free    int64    `json:"free"`
-	Room    int64    `json:"room"` // what backups can still take of that
-	TakenBy []Taker  `json:"taken_by"`
+	Folders []string `json:"folders"`                  // the store's folders on it
+	Size    int64    `json:"size"`                     // in bytes
+	Free    int64    `json:"free"`                     // in bytes
+	Room    int64    `json:"room"`                     // what backups can still take of that
+	TakenBy []Taker  `json:"taken_by"`                 // what uses the rest
 	PerDay  *int64   `json:"growth_per_day,omitempty"` // missing until it has been watched for two days
 	FullAt  string   `json:"full_on,omitempty"`        // the estimated date; missing if not within ten years
 }

@@ -28,9 +28,9 @@ const Patience = 24 * time.Hour
 
 // Concern is one thing that needs a person. Many failures with one cause are one concern.
 type Concern struct {
-	Kind     Kind     `json:"kind"`
-	Key      string   `json:"key,omitempty"` // which one of its kind, such as a bucket's name; the same for as long as it lasts
-	Severity Severity `json:"severity"`
+	Kind     Kind     `json:"kind"`           // of the concern
+	Key      string   `json:"key,omitempty"`  // which one of its kind, such as a bucket's name; the same for as long as it lasts
+	Severity Severity `json:"severity"`       // how urgent it is
 	Subject  string   `json:"subject"`        // what has happened, in the owner's words
 	Next     string   `json:"next,omitempty"` // a step that works in this state
 

@@ -39,10 +39,10 @@ type Report struct {
 
 // Participant is how one participant's backups stand. Its name is a foreign text.
 type Participant struct {
-	Name        string    `json:"name"`
+	Name        string    `json:"name"`  // of the participant
 	Label       string    `json:"label"` // the name, with the fingerprint if another participant has it too
 	Fingerprint string    `json:"fingerprint"`
-	Self        bool      `json:"self"`
+	Self        bool      `json:"self"`                 // it is this node's operator
 	State       State     `json:"state"`                // on_time, missed, silent, unknown, none, elsewhere or removed
 	LastBackup  time.Time `json:"last_backup,omitzero"` // or commit, in any of its vaults
 	Every       float64   `json:"every,omitempty"`      // its usual interval, in seconds; absent without a backup

@@ -17,9 +17,9 @@ import (
 
 // StopReport says whether a node can be stopped now.
 type StopReport struct {
-	Can    bool        `json:"can_stop"`
-	Vaults []StopVault `json:"vaults"`
-	Why    string      `json:"why,omitempty"` // not, where no vault can be judged
+	Can    bool        `json:"can_stop"`      // no vault needs the node now
+	Vaults []StopVault `json:"vaults"`        // what stopping would leave of each
+	Why    string      `json:"why,omitempty"` // why it cannot stop, if no vault can be judged
 
 	Without []string `json:"without,omitempty"` // vaults here that the operator has left out
 
@@ -31,16 +31,16 @@ type StopReport struct {
 // node is no member the segments are not known: Unknown says so.
 type StopVault struct {
 	Vault    string `json:"vault"`
-	Member   bool   `json:"member"`
+	Member   bool   `json:"member"`      // this node votes in the vault
 	Segments int    `json:"segments"`    // of which a shard is here
 	Worst    int    `json:"worst_left"`  // shards of one of them that would be left, at least
 	Needed   int    `json:"needed_left"` // shards that must be left, of the one that is nearest to it
 	Short    int    `json:"short"`       // segments that would have fewer
 	Up       int    `json:"members_up"`  // members that would be left and have their votes
 	Quorum   int    `json:"quorum"`
-	Why      string `json:"why,omitempty"` // not; empty if nothing stands in the way
-	Unknown  string `json:"unknown,omitempty"`
-	Logs     int    `json:"logs,omitempty"` // of buckets, that are neither in a commit nor handed to the members
+	Why      string `json:"why,omitempty"`     // why it cannot stop; empty if nothing stands in the way
+	Unknown  string `json:"unknown,omitempty"` // why the vault cannot be judged fully
+	Logs     int    `json:"logs,omitempty"`    // of buckets, that are neither in a commit nor handed to the members
 
 	// Spare is how many more shards the weakest segment could lose and still be read; negative if it could not be read.
 	Spare *int `json:"spare_left,omitempty"`

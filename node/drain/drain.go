@@ -77,14 +77,14 @@ const doneEvery = 10 * time.Second
 
 // Status is how far a node is that gives away what it holds.
 type Status struct {
-	Since   time.Time     `json:"since"`
-	Of      int64         `json:"of"`     // shards that were here when this run of the node began to count
-	Shards  int64         `json:"shards"` // that still count as held here
-	Bytes   int64         `json:"bytes"`
-	Vaults  []VaultStatus `json:"vaults"`
-	Voting  int           `json:"voting"`          // vaults in which the node still votes: that does not move
-	Waits   string        `json:"waits,omitempty"` // nothing is left, but something may still come
-	Done    bool          `json:"done"`
+	Since   time.Time     `json:"since"`             // when the drain began
+	Of      int64         `json:"of"`                // shards that were here when this run of the node began to count
+	Shards  int64         `json:"shards"`            // that still count as held here
+	Bytes   int64         `json:"bytes"`             // the size of the shards that are left
+	Vaults  []VaultStatus `json:"vaults"`            // how far each is
+	Voting  int           `json:"voting"`            // vaults in which the node still votes: that does not move
+	Waits   string        `json:"waits,omitempty"`   // nothing is left, but something may still come
+	Done    bool          `json:"done"`              // no vault needs the node any more
 	Receipt string        `json:"receipt,omitempty"` // file
 	Without []string      `json:"without,omitempty"` // vaults that the operator has left out: nothing else here speaks of them
 
@@ -92,7 +92,7 @@ type Status struct {
 	// confirms. Done waits for them without limit, Receipt for an hour.
 	Unconfirmed int64 `json:"unconfirmed,omitempty"`
 
-	VotesIn []string `json:"votes_in,omitempty"` // the vaults that Voting counts
+	VotesIn []string `json:"votes_in,omitempty"` // the IDs of the vaults in which it still votes
 	CutsOff []string `json:"cuts_off,omitempty"` // once it is done: operators of nodes that would have no relay without this one
 
 	Following   []string `json:"following,omitempty"`    // the vaults that follow their operators
@@ -104,12 +104,12 @@ type Status struct {
 // VaultStatus is one vault of which something is, or was, here.
 type VaultStatus struct {
 	Vault  string `json:"vault"`
-	Shards int64  `json:"shards"`
-	Bytes  int64  `json:"bytes"`
-	Empty  bool   `json:"empty"` // a quorum of the members has signed so
-	Waits  string `json:"waits,omitempty"`
+	Shards int64  `json:"shards"`          // that are still here
+	Bytes  int64  `json:"bytes"`           // their size
+	Empty  bool   `json:"empty"`           // a quorum of the members has signed so
+	Waits  string `json:"waits,omitempty"` // what the drain of this vault waits for
 
-	Unconfirmed int64 `json:"unconfirmed,omitempty"` // its part of Status.Unconfirmed
+	Unconfirmed int64 `json:"unconfirmed,omitempty"` // this vault's part of the drain's unconfirmed shards
 	Logs        int   `json:"logs,omitempty"`        // of buckets, that are neither in a commit nor handed to the members
 	NoRoom      bool  `json:"no_room,omitempty"`     // the other admitted operators are too few to hold all shards
 

@@ -11,8 +11,8 @@ import (
 
 // Forecast says what a partial drain would achieve. Sizes are in bytes.
 type Forecast struct {
-	Used    int64 `json:"used"` // without the trash
-	DownTo  int64 `json:"down_to"`
+	Used    int64 `json:"used"`    // without the trash
+	DownTo  int64 `json:"down_to"` // the size to reach
 	Needed  int64 `json:"needed"`  // to get there
 	Going   int64 `json:"going"`   // that have moved already, and whose space returns
 	Movable int64 `json:"movable"` // that would move, and whose space would return
@@ -24,14 +24,14 @@ type Forecast struct {
 
 	// When the first and the last of the space would be back, if the shards moved at once.
 	FreedFrom time.Time `json:"freed_from,omitzero"`
-	FreedBy   time.Time `json:"freed_by,omitzero"`
+	FreedBy   time.Time `json:"freed_by,omitzero"` // when all of the moved shards' space is free
 }
 
 // Obstacle is one reason for which space stays in use.
 type Obstacle struct {
-	Kind   ObstacleKind `json:"kind"`
-	Bytes  int64        `json:"bytes"`
-	Vaults []string     `json:"vaults"`
+	Kind   ObstacleKind `json:"kind"`   // of the obstacle
+	Bytes  int64        `json:"bytes"`  // that stay for this reason
+	Vaults []string     `json:"vaults"` // the IDs of those concerned
 }
 
 // ObstacleKind names such a reason.

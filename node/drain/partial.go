@@ -63,11 +63,11 @@ type GiverConfig struct {
 
 // PartialStatus is how far a partial drain is. Sizes are in bytes.
 type PartialStatus struct {
-	Since  time.Time `json:"since"`
-	DownTo int64     `json:"down_to"`
-	Needed int64     `json:"needed"` // that had to move at the start
-	Moved  int64     `json:"moved"`  // that other nodes hold now, and whose space returns
-	Done   bool      `json:"done"`   // no more shards move; Moved may be less than Needed
+	Since  time.Time `json:"since"`   // when the drain began
+	DownTo int64     `json:"down_to"` // the size to reach
+	Needed int64     `json:"needed"`  // that had to move at the start
+	Moved  int64     `json:"moved"`   // that other nodes hold now, and whose space returns
+	Done   bool      `json:"done"`    // no more shards move; less than needed may have moved
 
 	Stalled bool      `json:"stalled,omitempty"` // some offered shards did not move, although they had a taker
 	FreedBy time.Time `json:"freed_by,omitzero"` // once it is done: when all that space should be back

@@ -87,7 +87,7 @@ func (l *LostVotes) IsSilent(at Voter) bool {
 // VotersStatus says which members of a vault have lost their votes, as far as this node
 // knows.
 type VotersStatus struct {
-	Members int      `json:"members"`
+	Members int      `json:"members"` // of the vault
 	Quorum  int      `json:"quorum"`
 	Lost    []string `json:"lost"`          // operators
 	Own     bool     `json:"own,omitempty"` // this node is one of them

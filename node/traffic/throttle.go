@@ -241,14 +241,14 @@ func (s slowWriter) Write(p []byte) (done int, err error) {
 
 // Status is what payload has come and gone since the start.
 type Status struct {
-	LimitIn  int64         `json:"limit_in"` // bytes a second that hold now; 0 for none
-	LimitOut int64         `json:"limit_out"`
-	Classes  []ClassStatus `json:"classes"`
+	LimitIn  int64         `json:"limit_in"`  // bytes a second that hold now; 0 for none
+	LimitOut int64         `json:"limit_out"` // the same for sending
+	Classes  []ClassStatus `json:"classes"`   // the traffic by its purpose
 }
 
 // ClassStatus is what was moved for one purpose, in bytes.
 type ClassStatus struct {
 	Class string `json:"class"` // put, get, repair, audit, relay
-	In    int64  `json:"in"`
-	Out   int64  `json:"out"`
+	In    int64  `json:"in"`    // bytes received
+	Out   int64  `json:"out"`   // bytes sent
 }

@@ -40,7 +40,7 @@ type RepairStatus struct {
 	Active    int64   `json:"active"`         // of these, are being worked on
 	Oldest    float64 `json:"oldest_seconds"` // how long the first of them has waited
 	Rebuilt   int64   `json:"rebuilt"`        // shards rebuilt or moved since the start, and recorded by a quorum
-	Completed int64   `json:"completed"`      // of these, nobody had ever held: their commits were incomplete
+	Completed int64   `json:"completed"`      // of these, those that no node had ever held: their commits were incomplete
 	Moved     int64   `json:"moved"`          // of these, were copied from holders that leave
 	Failed    int64   `json:"failed"`         // times that a segment was put off since the start
 	Dropped   int64   `json:"dropped"`        // shards that this node let go of since the start because others hold them now

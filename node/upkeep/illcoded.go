@@ -36,8 +36,8 @@ func IllCoded(p *volume.Stores) (all []IllCodedStatus) {
 // brought it.
 type IllCodedStatus struct {
 	Vault   string `json:"vault"`
-	Segment string `json:"segment"`
-	Lane    string `json:"lane"`
+	Segment string `json:"segment"` // the segment's ID
+	Lane    string `json:"lane"`    // the key of the device that wrote it
 }
 
 // recordIllCoded remembers a segment whose rows do not belong together, and says whose it is.

@@ -20,14 +20,14 @@ import (
 // audit reports. The operator is told why in the words of one of them.
 type Standing struct {
 	Vault   string    `json:"vault"`
-	State   string    `json:"state"`
-	Weight  int64     `json:"weight"` // of 1000
-	Why     string    `json:"why,omitempty"`
-	Shards  int64     `json:"shards"` // that the vault's ledger places here
-	Missing int64     `json:"missing"`
+	State   string    `json:"state"`          // of this node as a holder
+	Weight  int64     `json:"weight"`         // of 1000
+	Why     string    `json:"why,omitempty"`  // what keeps state and weight from the best
+	Shards  int64     `json:"shards"`         // that the vault's ledger places here
+	Missing int64     `json:"missing"`        // of these, that this node does not have
 	Proof   time.Time `json:"proof,omitzero"` // when this node last proved what it holds; zero for never
 	Members int       `json:"members"`        // who say so
-	Asked   time.Time `json:"asked"`
+	Asked   time.Time `json:"asked"`          // when the members were asked
 }
 
 // Reputation asks the members of the vaults of which something is here what they have

@@ -42,12 +42,12 @@ const (
 type ScrubStatus struct {
 	Started  time.Time `json:"started,omitzero"`  // of the pass under way, or the last one
 	Finished time.Time `json:"finished,omitzero"` // of the last complete pass
-	Running  bool      `json:"running"`
-	Progress float64   `json:"progress"` // of the pass under way, 0 to 1
-	Shards   int64     `json:"shards"`   // read by this pass
-	Bytes    int64     `json:"bytes"`
-	Bad      int64     `json:"bad"`     // of these, corrupt or gone
-	Skipped  int64     `json:"skipped"` // not read, because a volume was not there or the disk failed
+	Running  bool      `json:"running"`           // a pass is under way
+	Progress float64   `json:"progress"`          // of the pass under way, 0 to 1
+	Shards   int64     `json:"shards"`            // read by this pass
+	Bytes    int64     `json:"bytes"`             // their size
+	Bad      int64     `json:"bad"`               // of these, corrupt or gone
+	Skipped  int64     `json:"skipped"`           // not read, because a volume was not there or the disk failed
 }
 
 // scrubMark is the content of the file on the volume: where the pass is.

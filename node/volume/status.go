@@ -70,18 +70,18 @@ func statusOf(v nodeconfig.VolumeConfig, s pool.State) Status {
 
 // Status is how one volume is. Sizes are in bytes, and 0 while it is paused.
 type Status struct {
-	Name     string `json:"name"`
-	Path     string `json:"path"`
-	ID       string `json:"id,omitempty"`
+	Name     string `json:"name"`             // of the volume
+	Path     string `json:"path"`             // of its folder
+	ID       string `json:"id,omitempty"`     // of the volume
 	State    string `json:"state"`            // serving, paused, draining, or drained: it can be removed
 	Reason   string `json:"reason,omitempty"` // why it is paused
-	Capacity int64  `json:"capacity"`
-	Used     int64  `json:"used"` // trash, quarantine, logs and databases included
-	Free     int64  `json:"free"`
-	Shards   int64  `json:"shards"`
-	Trash    int64  `json:"trash"`
-	Damaged  int64  `json:"damaged"`         // in quarantine
-	Fault    string `json:"fault,omitempty"` // why its disk takes no writes
+	Capacity int64  `json:"capacity"`         // that it offers
+	Used     int64  `json:"used"`             // trash, quarantine, logs and databases included
+	Free     int64  `json:"free"`             // on its disk
+	Shards   int64  `json:"shards"`           // that it holds
+	Trash    int64  `json:"trash"`            // deleted shards that are not erased yet
+	Damaged  int64  `json:"damaged"`          // in quarantine
+	Fault    string `json:"fault,omitempty"`  // why its disk takes no writes
 
 	Err      error `json:"-"` // behind Reason or Fault
 	DiskFree int64 `json:"-"` // what its file system has free

@@ -36,9 +36,9 @@ type Drop struct {
 
 // DropDay is what has arrived on one day, in this machine's time zone.
 type DropDay struct {
-	Date    string `json:"date"`
-	Objects int    `json:"objects"`
-	Bytes   int64  `json:"bytes"`
+	Date    string `json:"date"`    // the day
+	Objects int    `json:"objects"` // that have arrived
+	Bytes   int64  `json:"bytes"`   // their size
 	Entries int    `json:"entries"` // objects that claim to be backups or other changes of a vault
 }
 

@@ -9,8 +9,8 @@ import (
 
 // Operator is one whose node answers and refuses.
 type Operator struct {
-	Name   string `json:"name"`
-	Reason string `json:"reason"`
+	Name   string `json:"name"`   // of the operator
+	Reason string `json:"reason"` // that its node gives
 }
 
 // List has the operators that have refused one question.

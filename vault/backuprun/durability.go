@@ -21,14 +21,14 @@ import (
 // Durability says how well the segments of a commit are spread. What is said of one segment is said
 // of the one that has fewest shards beyond those that it needs to be safe.
 type Durability struct {
-	K         int `json:"k"`
-	N         int `json:"n"`
+	K         int `json:"k"`          // shards that rebuild a segment
+	N         int `json:"n"`          // shards that a segment should have
 	MinShards int `json:"min_shards"` // that it has
-	Target    int `json:"target"`
-	Safe      int `json:"-"` // that it needs so that its margin is one that a status calls safe
-	Operators int `json:"operators"`
-	Zones     int `json:"zones"`
-	Missing   int `json:"missing"` // shards that nobody holds yet
+	Target    int `json:"target"`     // the same as n
+	Safe      int `json:"-"`          // that it needs so that its margin is one that a status calls safe
+	Operators int `json:"operators"`  // that hold its shards
+	Zones     int `json:"zones"`      // in which its shards lie
+	Missing   int `json:"missing"`    // shards that no node holds yet
 }
 
 // DurabilityOf judges segments of this device's lane as a backup that reused them would now. It stores

@@ -9,17 +9,17 @@ import (
 // JobMessage is printed by schedule list and schedule check for each job of this machine.
 type JobMessage struct {
 	Job         string      `json:"job"`
-	Result      jobs.Result `json:"result"`
-	Alarm       bool        `json:"alarm"` // it has failed, was missed or cannot be checked
-	Running     bool        `json:"running"`
+	Result      jobs.Result `json:"result"`  // of its last run
+	Alarm       bool        `json:"alarm"`   // it has failed, was missed or cannot be checked
+	Running     bool        `json:"running"` // it runs now
 	Message     string      `json:"message"`
-	File        string      `json:"file"` // that defines it
-	Schedule    string      `json:"schedule"`
+	File        string      `json:"file"`     // that defines it
+	Schedule    string      `json:"schedule"` // as in the configuration file
 	Scheduler   string      `json:"scheduler"`
-	Started     *cli.Time   `json:"started,omitzero"`
-	Ended       *cli.Time   `json:"ended,omitzero"`
-	LastSuccess *cli.Time   `json:"last_success,omitzero"`
-	Due         *cli.Time   `json:"due,omitzero"` // its next run, or the one that was missed
+	Started     *cli.Time   `json:"started,omitzero"`      // the start of its last run
+	Ended       *cli.Time   `json:"ended,omitzero"`        // the end of its last run
+	LastSuccess *cli.Time   `json:"last_success,omitzero"` // its last run that succeeded
+	Due         *cli.Time   `json:"due,omitzero"`          // its next run, or the one that was missed
 }
 
 func (JobMessage) MessageType() string { return "job" }

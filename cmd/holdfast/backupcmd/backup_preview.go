@@ -9,10 +9,10 @@ import (
 
 // includedMessage is printed by backup --dry-run -v for each item that would be backed up.
 type includedMessage struct {
-	Item string `json:"item"`
+	Item string `json:"item"` // its path
 	cli.Path
-	Type snapshot.Type `json:"type"`
-	Size int64         `json:"size"`
+	Type snapshot.Type `json:"type"` // of the item
+	Size int64         `json:"size"` // in bytes
 }
 
 // MessageType implements cli.Message.

@@ -212,7 +212,7 @@ func get(ctx context.Context, a *cli.App, cid ident.CID, file outfile.File) erro
 
 // objectMessage is printed by put for each of several files.
 type objectMessage struct {
-	CID        ident.CID `json:"cid"`
+	CID        ident.CID `json:"cid"` // of the object
 	SnapshotID string    `json:"snapshot_id"`
 	cli.Path
 }
@@ -223,20 +223,20 @@ func (objectMessage) MessageType() string { return "object" }
 type putMessage struct {
 	CID        ident.CID            `json:"cid"` // of the first object
 	SnapshotID string               `json:"snapshot_id"`
-	Bytes      int64                `json:"total_bytes_processed"`
-	Seconds    float64              `json:"total_duration"`
-	Durability backuprun.Durability `json:"durability"`
-	Law        []string             `json:"law"`      // who holds more shards than may be lost together
-	Complete   bool                 `json:"complete"` // every shard is placed, and every member has the certificate
+	Bytes      int64                `json:"total_bytes_processed"` // the size of the objects
+	Seconds    float64              `json:"total_duration"`        // in seconds
+	Durability backuprun.Durability `json:"durability"`            // how the segments are spread
+	Law        []string             `json:"law"`                   // who holds more shards than may be lost together
+	Complete   bool                 `json:"complete"`              // every shard is placed, and every member has the certificate
 }
 
 func (putMessage) MessageType() string { return "summary" }
 
 // getMessage is printed by get --output at its end.
 type getMessage struct {
-	CID    ident.CID `json:"cid"`
-	Output string    `json:"output"`
-	Bytes  int64     `json:"bytes_restored"`
+	CID    ident.CID `json:"cid"`            // of the object
+	Output string    `json:"output"`         // the file that was written
+	Bytes  int64     `json:"bytes_restored"` // its size
 }
 
 func (getMessage) MessageType() string { return "summary" }

@@ -19,14 +19,14 @@ import (
 // prefixUsageMessage is printed by bucket du for each prefix. It includes the longer prefixes, and the total comes last.
 type prefixUsageMessage struct {
 	Bucket      string `json:"bucket"`
-	Prefix      string `json:"prefix"` // empty for the whole bucket
-	Objects     int64  `json:"objects"`
-	Bytes       int64  `json:"bytes"`
-	OldVersions int64  `json:"old_versions"`
-	OldBytes    int64  `json:"old_bytes"`
-	Markers     int64  `json:"delete_markers"`
-	Uploads     int64  `json:"uploads"` // unfinished ones
-	UploadBytes int64  `json:"upload_bytes"`
+	Prefix      string `json:"prefix"`         // empty for the whole bucket
+	Objects     int64  `json:"objects"`        // the current ones
+	Bytes       int64  `json:"bytes"`          // their size
+	OldVersions int64  `json:"old_versions"`   // that are not current
+	OldBytes    int64  `json:"old_bytes"`      // their size
+	Markers     int64  `json:"delete_markers"` // that hide older versions
+	Uploads     int64  `json:"uploads"`        // unfinished ones
+	UploadBytes int64  `json:"upload_bytes"`   // the size of their parts
 }
 
 func (prefixUsageMessage) MessageType() string { return "bucket_usage" }

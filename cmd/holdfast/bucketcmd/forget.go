@@ -29,7 +29,7 @@ import (
 
 // forgetMessage is printed by bucket forget.
 type forgetMessage struct {
-	Before   cli.Time  `json:"before,omitzero"`
+	Before   cli.Time  `json:"before,omitzero"`   // states from before this time are given up
 	Commits  int       `json:"commits"`           // that no later time needs
 	Held     int       `json:"held"`              // further ones that holds keep
 	Earliest *cli.Time `json:"earliest,omitzero"` // to which a bucket can be rewound without them
@@ -54,7 +54,7 @@ func forgetCommand(a *cli.App) *cobra.Command {
 		Long: "Deleted and overwritten objects take space for as long as a commit has them. This requests the\n" +
 			"deletion of the commits that no later time needs, those of a replaced gateway too. It concerns\n" +
 			"all buckets, and never their present content. Afterwards they cannot be rewound beyond that time,\n" +
-			"except to the held states of the long past. Those go only when --state names them.\n\n" +
+			"except to the held monthly and yearly states. Those go only when --state names them.\n\n" +
 			"Deleted data also stays for as long as live data shares its log. --erase copies that live data, so\n" +
 			"the deleted data goes with the states from before now. Run it on the machine of the gateway that writes.\n\n" +
 			"Without --apply it only shows what it would request. The request takes the steps of any deletion.\n" +

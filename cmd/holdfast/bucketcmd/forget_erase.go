@@ -24,7 +24,7 @@ type erasureMessage struct {
 	States      []keepingState `json:"held_states"`           // they keep their data
 	LockedUntil *cli.Time      `json:"locked_until,omitzero"` // holds for locked versions may keep deleted data so long
 	OpenLoss    bool           `json:"open_loss"`             // a sudden loss keeps data until it is accepted
-	ByRequest   bool           `json:"needs_request"`         // routine expiry does not free all earlier commits
+	ByRequest   bool           `json:"needs_request"`         // automatic expiry does not free all earlier commits
 	Unheld      cli.Time       `json:"unheld_gone,omitzero"`  // about when the data that no hold keeps has left the nodes
 	Last        cli.Time       `json:"all_gone,omitzero"`     // about when the last byte has
 	DryRun      bool           `json:"dry_run"`
@@ -34,9 +34,9 @@ func (erasureMessage) MessageType() string { return "bucket_erasure" }
 
 // keepingState is a held state of the buckets.
 type keepingState struct {
-	ID      string   `json:"id"`
-	Time    cli.Time `json:"time,omitzero"`
-	Until   cli.Time `json:"until,omitzero"`
+	ID      string   `json:"id"`               // of the state
+	Time    cli.Time `json:"time,omitzero"`    // that the state stands for
+	Until   cli.Time `json:"until,omitzero"`   // the end of its hold
 	Deleted int64    `json:"deleted_versions"` // that it has, and the buckets no longer have; -1 if it cannot be read
 }
 

@@ -16,15 +16,15 @@ import (
 
 // bucketMessage is printed by bucket list for each bucket.
 type bucketMessage struct {
-	Name        string   `json:"name"`
-	Created     cli.Time `json:"created,omitzero"`
-	Versioned   bool     `json:"versioned"`
-	Locking     bool     `json:"object_lock"`
-	Objects     int64    `json:"objects"`
-	Bytes       int64    `json:"bytes"`
-	OldVersions int64    `json:"old_versions"`
-	OldBytes    int64    `json:"old_bytes"`
-	Stale       bool     `json:"stale"` // the newest writes may be missing
+	Name        string   `json:"name"`             // of the bucket
+	Created     cli.Time `json:"created,omitzero"` // when the bucket was made
+	Versioned   bool     `json:"versioned"`        // it keeps old versions
+	Locking     bool     `json:"object_lock"`      // it has S3 object lock
+	Objects     int64    `json:"objects"`          // the current ones
+	Bytes       int64    `json:"bytes"`            // their size
+	OldVersions int64    `json:"old_versions"`     // that are not current
+	OldBytes    int64    `json:"old_bytes"`        // their size
+	Stale       bool     `json:"stale"`            // the newest writes may be missing
 }
 
 func (bucketMessage) MessageType() string { return "bucket" }

@@ -16,9 +16,9 @@ import (
 
 // copyMessage is printed by copy for each snapshot that it copies.
 type copyMessage struct {
-	ID       string   `json:"id"`
-	NewID    string   `json:"new_id"` // empty in a dry run
-	Time     cli.Time `json:"time,omitzero"`
+	ID       string   `json:"id"`            // of the snapshot in the source
+	NewID    string   `json:"new_id"`        // empty in a dry run
+	Time     cli.Time `json:"time,omitzero"` // of the snapshot
 	Hostname string   `json:"hostname"`
 }
 
@@ -27,11 +27,11 @@ func (copyMessage) MessageType() string { return "copy" }
 // copySummaryMessage is printed by copy at the end.
 type copySummaryMessage struct {
 	DryRun       bool  `json:"dry_run"`
-	Copied       int   `json:"copied"`
-	CopiedBefore int   `json:"copied_before"`
+	Copied       int   `json:"copied"`        // snapshots of this run
+	CopiedBefore int   `json:"copied_before"` // snapshots that an earlier run has copied
 	DeletedThere int   `json:"deleted_there"` // earlier copies that the destination has deleted
 	Skipped      int   `json:"skipped"`       // snapshots that could not be copied
-	BytesRead    int64 `json:"bytes_read"`
+	BytesRead    int64 `json:"bytes_read"`    // from the source
 
 	Kinds datakind.Report `json:"kinds"` // what the copy covers, and what it has left out
 }
@@ -51,12 +51,12 @@ func (copyBucketMessage) MessageType() string { return "copy_bucket" }
 
 // importMessage is printed by import restic for each snapshot of the repository.
 type importMessage struct {
-	State      restic.State   `json:"state"`
-	ResticID   string         `json:"restic_id"`
+	State      restic.State   `json:"state"`                 // what became of the snapshot
+	ResticID   string         `json:"restic_id"`             // its ID in the repository
 	SnapshotID string         `json:"snapshot_id,omitempty"` // in the vault
-	Time       cli.Time       `json:"time,omitzero"`
+	Time       cli.Time       `json:"time,omitzero"`         // of the snapshot
 	Hostname   string         `json:"hostname"`
-	Paths      []string       `json:"paths"`
+	Paths      []string       `json:"paths"` // that it has backed up
 	Tags       []string       `json:"tags"`
 	Error      *importFailure `json:"error,omitempty"` // why it could not be imported
 }
@@ -70,25 +70,25 @@ type importFailure struct {
 // importSummaryMessage is printed by import restic at the end.
 type importSummaryMessage struct {
 	DryRun      bool  `json:"dry_run"`
-	Imported    int   `json:"imported"`
-	Present     int   `json:"present"` // imported before
-	Pending     int   `json:"pending"` // that a dry run would import
-	Failed      int   `json:"failed"`
-	BytesRead   int64 `json:"bytes_read"`
-	BytesPlaced int64 `json:"bytes_placed"`
+	Imported    int   `json:"imported"`     // snapshots of this run
+	Present     int   `json:"present"`      // imported before
+	Pending     int   `json:"pending"`      // that a dry run would import
+	Failed      int   `json:"failed"`       // snapshots that could not be imported
+	BytesRead   int64 `json:"bytes_read"`   // from the repository
+	BytesPlaced int64 `json:"bytes_placed"` // given to the nodes, with redundancy
 }
 
 func (importSummaryMessage) MessageType() string { return "summary" }
 
 // rewriteMessage is printed by rewrite for each snapshot that holds excluded files or their content.
 type rewriteMessage struct {
-	Action            carry.Action `json:"action"`
-	ID                string       `json:"id"`
-	NewID             string       `json:"new_id"` // empty until it is replaced
-	Time              cli.Time     `json:"time,omitzero"`
-	Matches           int          `json:"matches"`
-	Files             int64        `json:"files"`
-	Bytes             int64        `json:"bytes"`
+	Action            carry.Action `json:"action"`                     // what is done with the snapshot
+	ID                string       `json:"id"`                         // of the snapshot
+	NewID             string       `json:"new_id"`                     // empty until it is replaced
+	Time              cli.Time     `json:"time,omitzero"`              // of the snapshot
+	Matches           int          `json:"matches"`                    // paths that the patterns match
+	Files             int64        `json:"files"`                      // in those paths
+	Bytes             int64        `json:"bytes"`                      // their size
 	SharesSegment     bool         `json:"shares_segment"`             // with an excluded file
 	Paths             []string     `json:"paths"`                      // the first matches
 	PathsBase64       []string     `json:"paths_b64,omitempty"`        // if one of them is not UTF-8
@@ -141,8 +141,8 @@ func (rewriteSummaryMessage) MessageType() string { return "summary" }
 // waits is how long it takes until replaced snapshots are erased. It is left out if none are replaced.
 type waits struct {
 	RetainedUntil cli.Time `json:"retained_until,omitzero"` // when the retention of the old snapshots ends
-	Cooling       float64  `json:"cooling_off_seconds"`
-	Trash         float64  `json:"trash_seconds"`
+	Cooling       float64  `json:"cooling_off_seconds"`     // for which the request waits
+	Trash         float64  `json:"trash_seconds"`           // for which the snapshots then stay in the trash
 }
 
 func waitsOf(retained time.Time, cooling, trash time.Duration) *waits {
@@ -158,11 +158,11 @@ func waitsText(now, retained time.Time, cooling, trash time.Duration) string {
 
 // compactMessage is printed by compact for each snapshot that uses a segment to repack.
 type compactMessage struct {
-	Action  carry.Action `json:"action"`
-	ID      string       `json:"id"`
-	NewID   string       `json:"new_id,omitempty"`
-	Time    cli.Time     `json:"time,omitzero"`
-	Device  string       `json:"device"`
+	Action  carry.Action `json:"action"`            // what is done with the snapshot
+	ID      string       `json:"id"`                // of the snapshot
+	NewID   string       `json:"new_id,omitempty"`  // of its replacement
+	Time    cli.Time     `json:"time,omitzero"`     // of the snapshot
+	Device  string       `json:"device"`            // the name of the device that made it
 	Request string       `json:"request,omitempty"` // that asks for its deletion
 	Reason  string       `json:"reason,omitempty"`  // why it is not replaced
 }
@@ -171,13 +171,13 @@ func (compactMessage) MessageType() string { return "compact" }
 
 // gain is what repacking costs and brings.
 type gain struct {
-	Segments     int   `json:"segments"`  // to repack
-	Snapshots    int   `json:"snapshots"` // that get new IDs
-	SegmentBytes int64 `json:"segment_bytes"`
-	BytesToRead  int64 `json:"bytes_to_read"`
-	BytesToSend  int64 `json:"bytes_to_send"` // with redundancy
-	BytesToErase int64 `json:"bytes_to_erase"`
-	BytesFreed   int64 `json:"bytes_freed"` // on the nodes
+	Segments     int   `json:"segments"`       // to repack
+	Snapshots    int   `json:"snapshots"`      // that get new IDs
+	SegmentBytes int64 `json:"segment_bytes"`  // the size of those segments
+	BytesToRead  int64 `json:"bytes_to_read"`  // from the nodes
+	BytesToSend  int64 `json:"bytes_to_send"`  // with redundancy
+	BytesToErase int64 `json:"bytes_to_erase"` // on the nodes, once the old snapshots are deleted
+	BytesFreed   int64 `json:"bytes_freed"`    // on the nodes
 }
 
 func gainOf(g compact.Gain) gain {
@@ -189,8 +189,8 @@ func gainOf(g compact.Gain) gain {
 
 // compactDeviceMessage is printed by compact for each other device that could free space.
 type compactDeviceMessage struct {
-	Device  string `json:"device"`
-	Revoked bool   `json:"revoked"`
+	Device  string `json:"device"`  // its name
+	Revoked bool   `json:"revoked"` // the device is revoked
 	gain
 }
 

@@ -49,12 +49,12 @@ func (a *App) tellEnds(ctx context.Context, s *vault.Session, ends []holders.End
 
 // End is a node certificate, an allowance or a grant that has expired or will soon, or an operator that leaves or evicts the vault.
 type End struct {
-	Kind    holders.EndKind `json:"kind"` // certificate, allowance, grant, departure or eviction
-	Name    string          `json:"name"` // of the operator or device
-	Key     string          `json:"key"`
-	Until   Time            `json:"until,omitzero"`
-	Expired bool            `json:"expired"`
-	Message string          `json:"message"` // what follows from it, and the command that renews
+	Kind    holders.EndKind `json:"kind"`           // certificate, allowance, grant, departure or eviction
+	Name    string          `json:"name"`           // of the operator or device
+	Key     string          `json:"key"`            // of the operator or device
+	Until   Time            `json:"until,omitzero"` // when it ends
+	Expired bool            `json:"expired"`        // that time has passed
+	Message string          `json:"message"`        // what follows from it, and the command that renews
 }
 
 // EndsOf returns ends in their JSON form; never nil.

@@ -9,10 +9,10 @@ import (
 
 // evidenceMessage is printed by status for each pair of entries that were signed for one place in the ledger.
 type evidenceMessage struct {
-	Lane    string   `json:"lane"` // the device's key
-	Device  string   `json:"device"`
-	Height  int64    `json:"height"`
-	Attempt int64    `json:"attempt"`
+	Lane    string   `json:"lane"`    // the device's key
+	Device  string   `json:"device"`  // its name
+	Height  int64    `json:"height"`  // the place among the device's entries
+	Attempt int64    `json:"attempt"` // the round of voting for that place
 	Entries []string `json:"entries"` // the IDs of the two
 	Members []string `json:"members"` // that have voted for both; none if only the device has signed both
 	Proof   string   `json:"proof"`   // in hexadecimal; it can be verified with the charter alone

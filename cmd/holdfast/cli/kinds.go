@@ -5,7 +5,7 @@ import "holdfast/vault/datakind"
 // kindsMessage is printed by recover --offline, and by hold list in a vault with buckets.
 // It says what the command does with each kind of data.
 type kindsMessage struct {
-	Kinds datakind.Report `json:"kinds"`
+	Kinds datakind.Report `json:"kinds"` // one for each kind of data
 }
 
 func (kindsMessage) MessageType() string { return "kinds" }

@@ -20,28 +20,28 @@ type deletionObject struct {
 	Backups   groupObject     `json:"backups"`                  // the same without commits of the buckets and records of tags
 	Unseen    int             `json:"unseen"`                   // going snapshots that no member has shown
 	Commits   int             `json:"bucket_commits,omitempty"` // going snapshots that are commits of the buckets
-	Machines  []machineObject `json:"machines"`
-	UndoUntil *cli.Time       `json:"undo_until,omitzero"`
-	Doubt     string          `json:"doubt,omitempty"` // why other deletions may be hidden
+	Machines  []machineObject `json:"machines"`                 // whose snapshots would go
+	UndoUntil *cli.Time       `json:"undo_until,omitzero"`      // the end of the trash time
+	Doubt     string          `json:"doubt,omitempty"`          // why other deletions may be hidden
 }
 
 type groupObject struct {
-	Outcome    visit.Outcome `json:"outcome"` // whether a complete backup would remain: some, none or unknown
-	Total      int           `json:"total"`
-	Going      tallyObject   `json:"going"`
-	Remaining  tallyObject   `json:"remaining"`
+	Outcome    visit.Outcome `json:"outcome"`    // whether a complete backup would remain: some, none or unknown
+	Total      int           `json:"total"`      // snapshots before the deletion
+	Going      tallyObject   `json:"going"`      // those that would be deleted
+	Remaining  tallyObject   `json:"remaining"`  // those that would stay
 	Unverified int           `json:"unverified"` // remaining snapshots that may be incomplete
 	Partial    int           `json:"partial"`    // checkpoints and replacements, which do not count as remaining
 	Requested  int           `json:"requested"`  // snapshots that other open requests name
 }
 
 type machineObject struct {
-	Device  string `json:"device"`
-	Name    string `json:"name"` // empty if unknown
-	Revoked bool   `json:"revoked"`
+	Device  string `json:"device"`  // its key
+	Name    string `json:"name"`    // empty if unknown
+	Revoked bool   `json:"revoked"` // the device is revoked
 	groupObject
 	NewestCommit bool           `json:"newest_bucket_commit,omitempty"` // its newest commit of the buckets goes
-	Sources      []sourceObject `json:"sources"`
+	Sources      []sourceObject `json:"sources"`                        // its sets of backed-up paths
 }
 
 type sourceObject struct {
@@ -50,29 +50,29 @@ type sourceObject struct {
 }
 
 type tallyObject struct {
-	Count  int            `json:"count"`
-	First  *dateObject    `json:"first,omitempty"`
-	Last   *dateObject    `json:"last,omitempty"`
-	Added  int64          `json:"added"`  // bytes that they stored anew; -1 if unknown
-	Newest []listedObject `json:"newest"` // at most 5
+	Count  int            `json:"count"`           // of the snapshots
+	First  *dateObject    `json:"first,omitempty"` // the oldest one's date
+	Last   *dateObject    `json:"last,omitempty"`  // the newest one's date
+	Added  int64          `json:"added"`           // bytes that they stored anew; -1 if unknown
+	Newest []listedObject `json:"newest"`          // at most 5
 }
 
 type dateObject struct {
-	Time    cli.Time `json:"time,omitzero"`
-	Claimed bool     `json:"claimed"` // by the device alone; otherwise members certified it
+	Time    cli.Time `json:"time,omitzero"` // of the snapshot
+	Claimed bool     `json:"claimed"`       // by the device alone; otherwise members certified it
 }
 
 type listedObject struct {
-	ID string `json:"id"`
+	ID string `json:"id"` // of the snapshot
 	dateObject
 	Size  int64 `json:"size"`  // bytes of stored data that it refers to; -1 if unknown
 	Added int64 `json:"added"` // the part that it stored anew; -1 if unknown
 }
 
 type ruleObject struct {
-	Rule   visit.Rule `json:"rule"`
+	Rule   visit.Rule `json:"rule"`   // which rule changes
 	Before string     `json:"before"` // empty for what is replaced as a whole
-	After  string     `json:"after"`
+	After  string     `json:"after"`  // its new value
 }
 
 func FactsObjectOf(k requests.Case, f visit.Facts) *factsObject {

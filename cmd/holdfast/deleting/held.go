@@ -7,12 +7,12 @@ import (
 
 // Unfinished is a backup that a device began and never finished.
 type Unfinished struct {
-	Device  string    `json:"device"`
-	Name    string    `json:"name"`
-	Revoked bool      `json:"revoked"`
-	Entry   string    `json:"entry"`
-	Members int       `json:"members"` // that have voted for it
-	Since   *cli.Time `json:"since,omitzero"`
+	Device  string    `json:"device"`         // its key
+	Name    string    `json:"name"`           // of the device
+	Revoked bool      `json:"revoked"`        // the device is revoked
+	Entry   string    `json:"entry"`          // the ID of the unfinished entry
+	Members int       `json:"members"`        // that have voted for it
+	Since   *cli.Time `json:"since,omitzero"` // the time of that entry, on the device's clock
 }
 
 // UnfinishedOf returns unfinished backups in their JSON form; never nil.

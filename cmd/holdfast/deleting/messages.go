@@ -12,26 +12,26 @@ import (
 type CaseMessage struct {
 	Request       string             `json:"request"`
 	ShortID       string             `json:"short_id"`
-	Kind          ledger.RequestKind `json:"kind"`
-	State         ledger.CaseState   `json:"state"`
-	Why           string             `json:"why"`               // what it waits for, or why it has ended
-	Open          bool               `json:"open"`              // it can still pass
-	PartlyUndone  bool               `json:"partly_undone"`     // its snapshots stay deleted despite an undo
-	By            string             `json:"by"`                // the key that signed it
-	ByName        string             `json:"by_name,omitempty"` // of that device, if known
-	Owner         bool               `json:"owner"`             // that key is the owner's
-	Reason        string             `json:"reason"`
-	Time          cli.Time           `json:"time,omitzero"`
-	Snapshots     []string           `json:"snapshots"`         // the IDs that it asks to delete
-	Changes       []string           `json:"changes,omitempty"` // what the requested charter would change
-	Approvals     []voice            `json:"approvals"`
-	Vetoes        []voice            `json:"vetoes"`
+	Kind          ledger.RequestKind `json:"kind"`                    // of the request
+	State         ledger.CaseState   `json:"state"`                   // how far the request is
+	Why           string             `json:"why"`                     // what it waits for, or why it has ended
+	Open          bool               `json:"open"`                    // it can still pass
+	PartlyUndone  bool               `json:"partly_undone"`           // its snapshots stay deleted despite an undo
+	By            string             `json:"by"`                      // the key that signed it
+	ByName        string             `json:"by_name,omitempty"`       // of that device, if known
+	Owner         bool               `json:"owner"`                   // that key is the owner's
+	Reason        string             `json:"reason"`                  // as the requester has written it; it is not verified
+	Time          cli.Time           `json:"time,omitzero"`           // of the request
+	Snapshots     []string           `json:"snapshots"`               // the IDs that it asks to delete
+	Changes       []string           `json:"changes,omitempty"`       // what the requested charter would change
+	Approvals     []voice            `json:"approvals"`               // that were given
+	Vetoes        []voice            `json:"vetoes"`                  // that were given
 	Threshold     int64              `json:"threshold"`               // guardians that must approve
 	RetainedUntil *cli.Time          `json:"retained_until,omitzero"` // the end of its snapshots' retention and holds
-	CoolingUntil  *cli.Time          `json:"cooling_until,omitzero"`
-	Segments      int                `json:"segments"` // released so far
-	Members       int                `json:"members"`
-	MembersKnow   int                `json:"members_know"` // members that have the request
+	CoolingUntil  *cli.Time          `json:"cooling_until,omitzero"`  // the end of its cooling-off
+	Segments      int                `json:"segments"`                // released so far
+	Members       int                `json:"members"`                 // of the vault
+	MembersKnow   int                `json:"members_know"`            // members that have the request
 	Quorum        int                `json:"quorum"`
 	Views         []memberView       `json:"views"` // how each member judges it
 	Vault         string             `json:"vault"`
@@ -43,16 +43,16 @@ func (CaseMessage) MessageType() string { return "release" }
 
 // voice is an approval or a veto.
 type voice struct {
-	Name    string   `json:"name"`
-	Key     string   `json:"key"`
-	Time    cli.Time `json:"time,omitzero"`
-	Members int      `json:"members"` // that have it
+	Name    string   `json:"name"`          // of the signer
+	Key     string   `json:"key"`           // of the signer
+	Time    cli.Time `json:"time,omitzero"` // of the signature
+	Members int      `json:"members"`       // that have it
 }
 
 type memberView struct {
-	Member string           `json:"member"`
-	State  ledger.CaseState `json:"state"`
-	Why    string           `json:"why"`
+	Member string           `json:"member"`         // its operator's name
+	State  ledger.CaseState `json:"state"`          // of the request, in that member's view
+	Why    string           `json:"why"`            // the reason for that state
 	First  cli.Time         `json:"first,omitzero"` // when the member first saw the request
 }
 
@@ -89,9 +89,9 @@ func voicesOf(all []requests.Voice) []voice {
 // requestMessage is printed by forget, rewrite and compact for each request to delete that they make.
 type requestMessage struct {
 	Request   string             `json:"request"`
-	Kind      ledger.RequestKind `json:"kind"`
-	Snapshots int                `json:"snapshots"`
-	Members   int                `json:"members"` // that have stored it
+	Kind      ledger.RequestKind `json:"kind"`      // of the request
+	Snapshots int                `json:"snapshots"` // that it asks to delete
+	Members   int                `json:"members"`   // that have stored it
 }
 
 func (requestMessage) MessageType() string { return "release_request" }
@@ -99,10 +99,10 @@ func (requestMessage) MessageType() string { return "release_request" }
 // releasedMessage is printed by release run, forget, rewrite and compact for each request that they carry out.
 type releasedMessage struct {
 	Request      string   `json:"request"`
-	Snapshots    int      `json:"snapshots"`
-	Segments     int      `json:"segments"`
-	SegmentsKept int      `json:"segments_kept"`
-	Releases     []string `json:"releases"` // the IDs of the certified releases
+	Snapshots    int      `json:"snapshots"`     // that were deleted
+	Segments     int      `json:"segments"`      // that went into the trash
+	SegmentsKept int      `json:"segments_kept"` // that other snapshots still need
+	Releases     []string `json:"releases"`      // the IDs of the certified releases
 }
 
 func (releasedMessage) MessageType() string { return "released" }
@@ -112,7 +112,7 @@ type opinionMessage struct {
 	Request string        `json:"request"`
 	Stance  ledger.Stance `json:"stance"`  // approve or veto
 	Members int           `json:"members"` // that have stored it
-	Facts   *factsObject  `json:"facts"`
+	Facts   *factsObject  `json:"facts"`   // what the request would do
 }
 
 func (opinionMessage) MessageType() string { return "opinion" }

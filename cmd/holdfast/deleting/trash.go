@@ -19,7 +19,7 @@ func WhoMayUndo(err error) error {
 
 // takenBackMessage is printed by trash undo and restore --from-trash for each snapshot that is back.
 type takenBackMessage struct {
-	ID      string `json:"id"`
+	ID      string `json:"id"` // of the snapshot
 	ShortID string `json:"short_id"`
 }
 

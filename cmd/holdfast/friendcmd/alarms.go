@@ -35,7 +35,7 @@ type routesFile struct {
 // saveRoutes replaces the earlier routes, once the new ones have accepted a test.
 func (k *keeping) saveRoutes(ctx context.Context) error {
 	if !k.routes.HasRoute() {
-		if k.has(notify.DetailsOf("mail", "webhook")...) {
+		if k.has("smtp", "smtp-user", "smtp-password-file", "mail-from", "webhook-secret-file") {
 			return exit.Usagef("those flags need a route: add --mail ADDRESS or --webhook URL")
 		}
 		return nil
@@ -83,13 +83,13 @@ func (k *keeping) adviseRoute() {
 
 // alarmMessage is sent on a route by the service of offsite keep.
 type alarmMessage struct {
-	ID       string           `json:"id"`
+	ID       string           `json:"id"`   // of this event
 	Kind     string           `json:"kind"` // such as keep_silence; with _recovered at its end
 	Who      string           `json:"who"`  // the machine
 	Open     bool             `json:"open"` // false at the end
 	Message  string           `json:"message"`
-	Time     cli.Time         `json:"time,omitzero"`
-	Severity concern.Severity `json:"severity"`
+	Time     cli.Time         `json:"time,omitzero"` // of the event
+	Severity concern.Severity `json:"severity"`      // how urgent it is
 	unattended.Origin
 }
 

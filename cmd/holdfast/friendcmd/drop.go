@@ -15,8 +15,8 @@ import (
 
 // dropMessage is printed by offsite keep --drop-after before it deletes anything.
 type dropMessage struct {
-	Name    string           `json:"name"`
-	After   cli.Time         `json:"after,omitzero"`
+	Name    string           `json:"name"`             // of the space
+	After   cli.Time         `json:"after,omitzero"`   // what has arrived after this time goes
 	Until   cli.Time         `json:"until,omitzero"`   // what has arrived later stays
 	Days    []friend.DropDay `json:"days,omitempty"`   // what goes
 	Stays   int              `json:"snapshots_before"` // that had arrived by then
@@ -50,7 +50,7 @@ func (k *keeping) drop(ctx context.Context, s friend.Space) error {
 	if d.Missing > 0 {
 		k.yes = false
 		if !k.CanAsk() {
-			return exit.WithHint(errors.New("nothing was deleted: what came later may mend the older backups"), exit.Usage,
+			return exit.WithHint(errors.New("nothing was deleted: what came later may repair the older backups"), exit.Usage,
 				"once the owner needs nothing more from this copy, run the command on a terminal, and answer yes")
 		}
 	}

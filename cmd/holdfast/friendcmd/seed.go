@@ -17,9 +17,9 @@ import (
 
 // seedMessage is printed by offsite keep --seed at its end.
 type seedMessage struct {
-	Name    string `json:"name"`
-	Added   int64  `json:"added"` // objects
-	Bytes   int64  `json:"bytes"`
+	Name    string `json:"name"`    // of the space
+	Added   int64  `json:"added"`   // objects
+	Bytes   int64  `json:"bytes"`   // of the added objects
 	Present int64  `json:"present"` // objects that the space had already
 }
 

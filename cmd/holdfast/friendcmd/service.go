@@ -3,10 +3,12 @@ package friendcmd
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
 
@@ -14,21 +16,29 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/health/timeralarm"
 	"holdfast/internal/concern"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
-	"holdfast/internal/unitkind"
 	"holdfast/internal/visible"
 	"holdfast/offsite/friend"
 )
 
-func startCommand() remedy.Command { return unitkind.Keep.Facts().Install }
+func startCommand() remedy.Command { return remedy.Command{"offsite", "keep", "--start"} }
 
 // service returns the one service of a home. All its files are in the home, so it starts without the disks.
 func (k *keeping) service() (timer.Service, error) {
-	s, err := unattended.ServiceOfHome(unitkind.Keep, k.home.Dir, os.Geteuid() != 0, "offsite", "keep", "--serve")
-	s.Env, s.Final = append(s.Env, unattended.ShellEnv(true)...), []int{exit.Usage.Code}
-	return s, err
+	program, err := unattended.Program()
+	if err != nil {
+		return timer.Service{}, err
+	}
+	h, err := cli.Home()
+	name := fmt.Sprintf("%s%.4x", timeralarm.KeepUnits, sha256.Sum256([]byte(k.home.Dir)))
+	return timer.Service{
+		Name: name, User: os.Geteuid() != 0, Dir: filepath.Join(k.home.Dir, "services", name), What: "holdfast: copies kept for friends",
+		Args: []string{program, "offsite", "keep", "--serve"}, Env: append(unattended.HomeEnv(h), unattended.ShellEnv(true)...), Data: k.home.Dir,
+		Final: []int{exit.Usage.Code},
+	}, err
 }
 
 // runService serves in the foreground. Ready, if not nil, is called once it listens.
@@ -75,7 +85,7 @@ func (k *keeping) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	planned, err := unattended.PlanService(own)
+	planned, err := unattended.PlanService(own, startCommand().String())
 	if err != nil {
 		return err
 	}
@@ -147,9 +157,9 @@ func (k *keeping) halt(ctx context.Context, failed error) error {
 
 // serviceMessage is printed by offsite keep when it shows the copies, and after --start and --stop.
 type serviceMessage struct {
-	Runs      bool              `json:"runs"`
-	Addresses []string          `json:"addresses,omitempty"`
-	Concerns  []concern.Concern `json:"concerns,omitempty"` // of the service and all copies; only when they are shown
+	Runs      bool              `json:"runs"`                // the service runs now
+	Addresses []string          `json:"addresses,omitempty"` // at which owners reach it
+	Concerns  []concern.Concern `json:"concerns,omitempty"`  // of the service and all copies; only when they are shown
 }
 
 func (serviceMessage) MessageType() string { return "keep_service" }

@@ -21,9 +21,9 @@ import (
 
 // spaceMessage is printed by offsite keep for each space that it shows or changes.
 type spaceMessage struct {
-	Name        string    `json:"name"`
-	ID          string    `json:"id"`
-	Folder      string    `json:"folder"`
+	Name        string    `json:"name"`                   // of the space
+	ID          string    `json:"id"`                     // of the space
+	Folder      string    `json:"folder"`                 // that holds the copy
 	Offer       int64     `json:"offer"`                  // bytes
 	Used        int64     `json:"used"`                   // bytes that count against the offer
 	Objects     int64     `json:"objects"`                // versions

@@ -34,9 +34,9 @@ type BranchMessage struct {
 	Taken         bool     `json:"taken"`          // this command restores or moves it
 	Last          cli.Time `json:"last"`           // when that entry was certified
 	Snapshots     int      `json:"snapshots"`      // with objects; the first branch also counts what the branches share
-	BucketCommits int      `json:"bucket_commits"` // likewise
-	Holds         int      `json:"holds"`
-	OwnerChanges  int      `json:"owner_changes"` // of devices and rules
+	BucketCommits int      `json:"bucket_commits"` // counted as the snapshots are
+	Holds         int      `json:"holds"`          // entries that put a hold on a snapshot
+	OwnerChanges  int      `json:"owner_changes"`  // of devices and rules
 }
 
 // MessageType implements cli.Message.

@@ -15,15 +15,15 @@ import (
 
 // copyMessage is printed by recover --offsite, drill --offsite and vault move --from-offsite when the copy is listed.
 type copyMessage struct {
-	Address    string    `json:"address"`
+	Address    string    `json:"address"` // of the copy
 	Vault      string    `json:"vault"`
 	AsOf       *cli.Time `json:"as_of,omitzero"`       // later uploads are left out
 	LastUpload *cli.Time `json:"last_upload,omitzero"` // by the provider's clock
-	Bytes      int64     `json:"bytes"`
-	Markers    int       `json:"delete_markers"` // they are ignored
-	Overwrites int       `json:"overwrites"`     // versions that differ from the first of their names
-	InPlace    bool      `json:"in_place"`       // nothing is downloaded
-	Folder     string    `json:"folder"`         // from which the copy is read
+	Bytes      int64     `json:"bytes"`                // the size of the copy
+	Markers    int       `json:"delete_markers"`       // they are ignored
+	Overwrites int       `json:"overwrites"`           // versions that differ from the first of their names
+	InPlace    bool      `json:"in_place"`             // nothing is downloaded
+	Folder     string    `json:"folder"`               // from which the copy is read
 }
 
 func (copyMessage) MessageType() string { return "offsite_copy" }
@@ -40,14 +40,14 @@ func (downloadMessage) MessageType() string { return "download" }
 
 // uploadMessage is printed by recover --offsite --list for each period in which something has reached the copy.
 type uploadMessage struct {
-	First      cli.Time `json:"first,omitzero"`
-	Last       cli.Time `json:"last,omitzero"` // that --as-of takes
-	Bytes      int64    `json:"bytes"`
-	Entries    int      `json:"entries"` // snapshots, commits of buckets, holds and changes of devices
-	Deletions  int      `json:"deletions"`
-	Charters   int      `json:"charters"`
-	Markers    int      `json:"delete_markers"`
-	Overwrites int      `json:"overwrites"`
+	First      cli.Time `json:"first,omitzero"` // the period's first upload
+	Last       cli.Time `json:"last,omitzero"`  // that --as-of takes
+	Bytes      int64    `json:"bytes"`          // uploaded in the period
+	Entries    int      `json:"entries"`        // snapshots, commits of buckets, holds and changes of devices
+	Deletions  int      `json:"deletions"`      // entries that delete snapshots
+	Charters   int      `json:"charters"`       // changes of the rules
+	Markers    int      `json:"delete_markers"` // attempts to delete an object of the copy
+	Overwrites int      `json:"overwrites"`     // attempts to replace one
 }
 
 func (uploadMessage) MessageType() string { return "upload" }

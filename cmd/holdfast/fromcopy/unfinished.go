@@ -19,7 +19,7 @@ const maxEarlier = 3
 
 // unfinishedMessage is printed by the commands that read an off-site copy whose first upload has not brought its newest snapshot.
 type unfinishedMessage struct {
-	Address string         `json:"address"`
+	Address string         `json:"address"`        // of the copy
 	Earlier []earlierVault `json:"earlier_vaults"` // at the same place, the last written first; their kits may restore more
 }
 

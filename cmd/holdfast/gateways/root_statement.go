@@ -7,9 +7,9 @@ import (
 
 // RootStatement is what a device has signed about an IPFS root. No operator attests it.
 type RootStatement struct {
-	Root   string `json:"root"`
-	Blocks int64  `json:"blocks"`
-	Bytes  int64  `json:"bytes"`
+	Root   string `json:"root"`   // the root's CID
+	Blocks int64  `json:"blocks"` // below the root
+	Bytes  int64  `json:"bytes"`  // their size
 	Digest string `json:"digest"` // 0x and the SHA-256 of the receipt's file
 }
 

@@ -230,15 +230,15 @@ type mailMessage struct {
 	Vault     string       `json:"vault"`      // empty if this machine guards none yet
 	VaultName string       `json:"vault_name"` // on this machine
 	Address   string       `json:"address"`    // empty if there is none
-	Language  string       `json:"language"`
-	Operators int          `json:"operators"` // that would tell the guardian
-	Members   []memberMail `json:"members"`
+	Language  string       `json:"language"`   // of the mails
+	Operators int          `json:"operators"`  // that would tell the guardian
+	Members   []memberMail `json:"members"`    // what each member says
 }
 
 func (mailMessage) MessageType() string { return "guardian_mail" }
 
 type memberMail struct {
-	Name   string `json:"name"`
+	Name   string `json:"name"`   // of its operator
 	State  string `json:"state"`  // on, code, limited, failing, none, off or silent
 	Writes bool   `json:"writes"` // it would tell the guardian; at the earlier address unless the state is on
 }

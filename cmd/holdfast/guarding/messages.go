@@ -13,8 +13,8 @@ import (
 
 // guardianMessage is printed by guardian list for each guardian.
 type guardianMessage struct {
-	Name      string    `json:"name"`
-	Key       string    `json:"key"`
+	Name      string    `json:"name"`          // of the guardian
+	Key       string    `json:"key"`           // the guardian's public key
 	Confirmed bool      `json:"confirmed"`     // the guardian has confirmed the current share
 	Old       bool      `json:"old"`           // the confirmation should be repeated
 	Kept      int       `json:"kept"`          // members that have the confirmation
@@ -42,7 +42,7 @@ func GuardianMessageOf(g requests.Confirmed, now time.Time) guardianMessage {
 type Shares struct {
 	Confirmed     int               `json:"guardians_confirmed"`   // guardians that have confirmed their shares
 	Unconfirmed   []string          `json:"guardians_unconfirmed"` // the names of the others
-	Confirmations []guardianMessage `json:"confirmations"`
+	Confirmations []guardianMessage `json:"confirmations"`         // one for each guardian
 }
 
 // SharesOf returns nil if the charter has no shares, or no member has answered.
@@ -61,9 +61,9 @@ func SharesOf(ch ledger.Charter, st status.Status) *Shares {
 // invitationMessage is printed by guardian invite, guardian verify and vault change --replace-guardian, and by guardian
 // invitations for each invitation.
 type invitationMessage struct {
-	Name    string         `json:"name"`
-	Line    string         `json:"line"` // to send to the guardian
-	Expires cli.Time       `json:"expires"`
+	Name    string         `json:"name"`          // of the invited guardian
+	Line    string         `json:"line"`          // to send to the guardian
+	Expires cli.Time       `json:"expires"`       // when the invitation ends
 	State   invite.State   `json:"state"`         // waiting, answered, contested, verified or expired
 	Answers []invite.Words `json:"answers"`       // the words of each key that has answered
 	Key     string         `json:"key,omitempty"` // the guardian's, once it is verified

@@ -45,8 +45,8 @@ type Told struct {
 }
 
 type toldGuardian struct {
-	Name      string   `json:"name"`
-	Key       string   `json:"key"`
+	Name      string   `json:"name"`      // of the guardian
+	Key       string   `json:"key"`       // the guardian's public key
 	Operators int      `json:"operators"` // that would write to the guardian
 	ToldBy    []string `json:"told_by"`   // their names
 }

@@ -14,8 +14,8 @@ import (
 
 // servingMessage is printed by browse when it is ready.
 type servingMessage struct {
-	URL       string `json:"url"` // contains the secret that opens every file
-	Snapshots int    `json:"snapshots"`
+	URL       string `json:"url"`       // contains the secret that opens every file
+	Snapshots int    `json:"snapshots"` // that are served
 }
 
 func (servingMessage) MessageType() string { return "serving" }

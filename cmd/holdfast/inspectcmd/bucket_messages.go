@@ -20,12 +20,12 @@ func (bucketChangeMessage) MessageType() string { return "bucket_change" }
 
 // changeCounts sums changes in a bucket.
 type changeCounts struct {
-	Added     int64     `json:"added"`
-	Replaced  int64     `json:"replaced"`
-	Deleted   int64     `json:"deleted"`
-	Others    int64     `json:"others"` // changes of metadata, older versions and settings
-	First     *cli.Time `json:"first,omitzero"`
-	Last      *cli.Time `json:"last,omitzero"`
+	Added     int64     `json:"added"`               // objects that are new
+	Replaced  int64     `json:"replaced"`            // objects that were overwritten
+	Deleted   int64     `json:"deleted"`             // objects that were removed
+	Others    int64     `json:"others"`              // changes of metadata, older versions and settings
+	First     *cli.Time `json:"first,omitzero"`      // the time of the first change
+	Last      *cli.Time `json:"last,omitzero"`       // the time of the last change
 	FirstLoss *cli.Time `json:"first_loss,omitzero"` // the first replacement or deletion
 }
 
@@ -48,9 +48,9 @@ func (bucketChangeSumMessage) MessageType() string { return "bucket_change_sum" 
 // bucketChangesMessage is printed by diff and history with --bucket at their end.
 type bucketChangesMessage struct {
 	Bucket string   `json:"bucket"`
-	Prefix string   `json:"prefix,omitempty"`
-	Since  cli.Time `json:"since,omitzero"` // later than was asked for, if earlier changes are no longer kept
-	Until  cli.Time `json:"until,omitzero"`
+	Prefix string   `json:"prefix,omitempty"` // only the keys below it were compared
+	Since  cli.Time `json:"since,omitzero"`   // later than was asked for, if earlier changes are no longer kept
+	Until  cli.Time `json:"until,omitzero"`   // the end of the span
 	changeCounts
 	Complete bool `json:"complete"` // no change between these times can be missing
 }

@@ -91,24 +91,24 @@ func (changeMessage) MessageType() string { return "change" }
 
 // diffSummaryMessage is printed by diff at its end.
 type diffSummaryMessage struct {
-	Source       string     `json:"source_snapshot"`
-	Target       string     `json:"target_snapshot"`
-	ChangedFiles int64      `json:"changed_files"`
-	Added        diffCounts `json:"added"`
-	Removed      diffCounts `json:"removed"`
-	Complete     bool       `json:"complete"` // everything could be read
+	Source       string     `json:"source_snapshot"` // the ID of the first snapshot
+	Target       string     `json:"target_snapshot"` // the ID of the second
+	ChangedFiles int64      `json:"changed_files"`   // that both have, with different content
+	Added        diffCounts `json:"added"`           // what only the second has
+	Removed      diffCounts `json:"removed"`         // what only the first has
+	Complete     bool       `json:"complete"`        // everything could be read
 }
 
 func (diffSummaryMessage) MessageType() string { return "statistics" }
 
 // diffCounts is what only one side has.
 type diffCounts struct {
-	Files     int64 `json:"files"`
-	Dirs      int64 `json:"dirs"`
-	Others    int64 `json:"others"`
-	DataBlobs int64 `json:"data_blobs"`
-	TreeBlobs int64 `json:"tree_blobs"`
-	Bytes     int64 `json:"bytes"` // of those chunks
+	Files     int64 `json:"files"`      // regular files
+	Dirs      int64 `json:"dirs"`       // folders
+	Others    int64 `json:"others"`     // links, devices and the like
+	DataBlobs int64 `json:"data_blobs"` // chunks of files
+	TreeBlobs int64 `json:"tree_blobs"` // chunks of folders
+	Bytes     int64 `json:"bytes"`      // of those chunks
 }
 
 func diffCountsOf(t past.Totals, u past.Usage) diffCounts {

@@ -142,17 +142,17 @@ func (q *inquiry) find(ctx context.Context, f findFlags) error {
 // matchMessage is printed by find for each match.
 type matchMessage struct {
 	placedEntry
-	Snapshot     string             `json:"snapshot"`
-	SnapshotTime cli.Time           `json:"snapshot_time,omitzero"`
-	Flaws        []catalog.FlawKind `json:"flaws,omitempty"` // of the snapshot at this path: loss, missing_disk or torn_database
+	Snapshot     string             `json:"snapshot"`               // the ID of the snapshot that has the match
+	SnapshotTime cli.Time           `json:"snapshot_time,omitzero"` // the time of that snapshot
+	Flaws        []catalog.FlawKind `json:"flaws,omitempty"`        // of the snapshot at this path: loss, missing_disk or torn_database
 }
 
 func (matchMessage) MessageType() string { return "match" }
 
 // findSummaryMessage is printed by find at its end.
 type findSummaryMessage struct {
-	Hits      int      `json:"hits"`
-	Snapshots int      `json:"snapshots_count"`
+	Hits      int      `json:"hits"`                // matches in all snapshots
+	Snapshots int      `json:"snapshots_count"`     // that were searched
 	Complete  bool     `json:"complete"`            // everything could be read
 	Unmatched []string `json:"unmatched,omitempty"` // patterns that matched no name
 }

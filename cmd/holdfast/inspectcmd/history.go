@@ -151,14 +151,14 @@ func restoreVersion(ctx context.Context, a *cli.App, at string, f historyFlags) 
 type versionMessage struct {
 	cli.Path
 	*entry
-	Version       int      `json:"version,omitempty"` // the number for --restore
-	Deleted       bool     `json:"deleted"`
-	Snapshots     int      `json:"snapshots_count"`
-	FirstSnapshot string   `json:"first_snapshot"`
-	FirstSeen     cli.Time `json:"first_seen,omitzero"`
-	Snapshot      string   `json:"snapshot"` // the last one that has this version
-	LastSeen      cli.Time `json:"last_seen,omitzero"`
-	Device        string   `json:"device"`
+	Version       int      `json:"version,omitempty"`   // the number for --restore
+	Deleted       bool     `json:"deleted"`             // the path did not exist in these snapshots
+	Snapshots     int      `json:"snapshots_count"`     // that have this version
+	FirstSnapshot string   `json:"first_snapshot"`      // the ID of the first of them
+	FirstSeen     cli.Time `json:"first_seen,omitzero"` // its time
+	Snapshot      string   `json:"snapshot"`            // the last one that has this version
+	LastSeen      cli.Time `json:"last_seen,omitzero"`  // the time of the last of them
+	Device        string   `json:"device"`              // the name of the device that made them
 	Hostname      string   `json:"hostname"`
 
 	Flaws []catalog.FlawKind `json:"flaws,omitempty"` // of that snapshot at this path: loss, missing_disk or torn_database

@@ -41,7 +41,7 @@ func MountCommand(a *cli.App) *cobra.Command {
 // mountedMessage is printed by mount when the folder can be read.
 type mountedMessage struct {
 	cli.Path
-	Snapshots int `json:"snapshots"`
+	Snapshots int `json:"snapshots"` // that the mount shows
 }
 
 func (mountedMessage) MessageType() string { return "mounted" }

@@ -47,7 +47,7 @@ func (l *snapshotList) read() error {
 // listKey is what the snapshots of a group have in common, in restic's form.
 type listKey struct {
 	Host  string   `json:"hostname"`
-	Paths []string `json:"paths"`
+	Paths []string `json:"paths"` // that were backed up
 	Tags  []string `json:"tags"`
 }
 
@@ -130,7 +130,7 @@ func printSnapshotList(a *cli.App, all []catalog.Snapshot, l snapshotList) {
 // groupedSnapshotMessage is printed by snapshots --group-by for each snapshot.
 type groupedSnapshotMessage struct {
 	snaps.Message
-	GroupKey listKey `json:"group_key"`
+	GroupKey listKey `json:"group_key"` // what the snapshots of its group have in common
 }
 
 // resticGroup is an element of the array that snapshots --group-by prints with --compat restic.

@@ -7,12 +7,12 @@ import (
 
 // statsMessage is printed by stats.
 type statsMessage struct {
-	Mode      string `json:"mode"`
-	Snapshots int    `json:"snapshots_count"`
-	Complete  bool   `json:"complete"` // everything could be read
-	Size      int64  `json:"total_size"`
-	Files     int64  `json:"total_file_count"`
-	Chunks    int64  `json:"total_blob_count"`
+	Mode      string `json:"mode"`             // the value of --mode
+	Snapshots int    `json:"snapshots_count"`  // that were counted
+	Complete  bool   `json:"complete"`         // everything could be read
+	Size      int64  `json:"total_size"`       // in bytes, as the mode counts them
+	Files     int64  `json:"total_file_count"` // files, as the mode counts them
+	Chunks    int64  `json:"total_blob_count"` // distinct chunks
 	*storedSizes
 	Each   []snapshotSize `json:"snapshots,omitzero"` // only in the mode overview
 	Growth []folderGrowth `json:"growth,omitzero"`    // only in the mode overview
@@ -23,34 +23,34 @@ func (statsMessage) MessageType() string { return "statistics" }
 
 // storedSizes has the fields of the modes overview and raw-data.
 type storedSizes struct {
-	Stored       int64 `json:"stored_size"`
-	Coded        int64 `json:"size_with_redundancy"`
-	Uncompressed int64 `json:"total_uncompressed_size"`
+	Stored       int64 `json:"stored_size"`             // bytes after deduplication and compression
+	Coded        int64 `json:"size_with_redundancy"`    // bytes on all nodes
+	Uncompressed int64 `json:"total_uncompressed_size"` // bytes after deduplication, before compression
 	*compression
 }
 
 // compression is absent if nothing is stored.
 type compression struct {
-	Ratio    float64 `json:"compression_ratio"`
+	Ratio    float64 `json:"compression_ratio"`        // the size before compression, divided by that after it
 	Saving   float64 `json:"compression_space_saving"` // in per cent
 	Progress int     `json:"compression_progress"`     // always 100
 }
 
 type snapshotSize struct {
-	ID         string   `json:"id"`
-	Time       cli.Time `json:"time,omitzero"`
-	Size       int64    `json:"total_size"`
-	Files      int64    `json:"total_file_count"`
-	Alone      int64    `json:"alone_size"` // stored bytes that no other snapshot uses
-	AloneCoded int64    `json:"alone_size_with_redundancy"`
+	ID         string   `json:"id"`                         // of the snapshot
+	Time       cli.Time `json:"time,omitzero"`              // of the snapshot
+	Size       int64    `json:"total_size"`                 // the bytes of its files
+	Files      int64    `json:"total_file_count"`           // its files
+	Alone      int64    `json:"alone_size"`                 // stored bytes that no other snapshot uses
+	AloneCoded int64    `json:"alone_size_with_redundancy"` // the same on all nodes
 }
 
 type folderGrowth struct {
 	cli.Path
-	Source string `json:"source_snapshot"`
-	Target string `json:"target_snapshot"`
-	Before int64  `json:"size_before"`
-	After  int64  `json:"size_after"`
+	Source string `json:"source_snapshot"` // the ID of the earlier snapshot
+	Target string `json:"target_snapshot"` // the ID of the later one
+	Before int64  `json:"size_before"`     // the folder's bytes in the earlier one
+	After  int64  `json:"size_after"`      // its bytes in the later one
 }
 
 func (m *statsMessage) setStored(u past.Usage) {

@@ -21,7 +21,7 @@ import (
 
 // vaultSizes is what stats says about the vault beside the chosen snapshots.
 type vaultSizes struct {
-	Kinds datakind.Report `json:"kinds"`
+	Kinds datakind.Report `json:"kinds"`           // what is counted of each kind of data
 	Space []space.Part    `json:"space,omitempty"` // why the segments are stored; only for the whole vault, in the mode overview
 
 	Disks []space.DiskJSON `json:"disks,omitempty"` // of this machine's store, with all its vaults; only where space is given
@@ -117,7 +117,7 @@ func reasonText(r space.Reason) string {
 	return map[space.Reason]string{
 		space.Snapshots: "snapshots", space.Objects: "objects from put", space.Buckets: "buckets and IPFS roots", space.Holds: "holds",
 		space.Rotation: "a key rotation", space.Past: "the past of the buckets", space.Deleted: "deleted data",
-		space.LongPast: "the long past",
+		space.LongPast: "monthly and yearly states",
 	}[r]
 }
 

@@ -21,9 +21,9 @@ import (
 
 // writtenMessage is printed by export car --output, and by get --output of an IPFS file, at its end.
 type writtenMessage struct {
-	CID    string `json:"cid"` // with the path, if one was given
-	Output string `json:"output"`
-	Bytes  int64  `json:"bytes_restored"`
+	CID    string `json:"cid"`            // with the path, if one was given
+	Output string `json:"output"`         // the file that was written
+	Bytes  int64  `json:"bytes_restored"` // its size
 }
 
 func (writtenMessage) MessageType() string { return "summary" }

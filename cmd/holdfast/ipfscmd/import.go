@@ -25,10 +25,10 @@ const maxName = 255
 
 // importedMessage is printed by import car at its end.
 type importedMessage struct {
-	Blocks      int64 `json:"blocks"` // in the CAR
-	Bytes       int64 `json:"bytes"`
+	Blocks      int64 `json:"blocks"`       // in the CAR
+	Bytes       int64 `json:"bytes"`        // of those blocks
 	BlocksAdded int64 `json:"blocks_added"` // that the vault did not have
-	BytesAdded  int64 `json:"bytes_added"`
+	BytesAdded  int64 `json:"bytes_added"`  // of the added blocks
 }
 
 func (importedMessage) MessageType() string { return "summary" }

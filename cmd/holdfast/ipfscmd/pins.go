@@ -20,15 +20,15 @@ import (
 
 // pinMessage is printed by ipfs pins and import car for each pin, and by ipfs unpin as "ipfs_pin_removed".
 type pinMessage struct {
-	ID         string    `json:"id,omitempty"` // the request ID of the Pinning Service API
-	Root       string    `json:"root"`
-	Name       string    `json:"name,omitempty"`
-	Status     string    `json:"status"`        // queued, pinned or failed; unpinned for a published root without a pin
-	Why        string    `json:"why,omitempty"` // it has failed, or waits for another attempt
-	Created    *cli.Time `json:"created,omitzero"`
-	Blocks     int64     `json:"blocks"` // 0 unless it is pinned
-	Bytes      int64     `json:"bytes"`
-	Published  bool      `json:"published"`
+	ID         string    `json:"id,omitempty"`          // the request ID of the Pinning Service API
+	Root       string    `json:"root"`                  // the root's CID
+	Name       string    `json:"name,omitempty"`        // of the pin
+	Status     string    `json:"status"`                // queued, pinned or failed; unpinned for a published root without a pin
+	Why        string    `json:"why,omitempty"`         // it has failed, or waits for another attempt
+	Created    *cli.Time `json:"created,omitzero"`      // when the pin was requested
+	Blocks     int64     `json:"blocks"`                // 0 unless it is pinned
+	Bytes      int64     `json:"bytes"`                 // of those blocks
+	Published  bool      `json:"published"`             // the root is served without a token
 	ReplacedBy string    `json:"replaced_by,omitempty"` // this pin stays until the pin of that root is complete or removed
 
 	removed bool
@@ -43,8 +43,8 @@ func (m pinMessage) MessageType() string {
 
 // pinsMessage is printed by ipfs pins at its end.
 type pinsMessage struct {
-	Listed int  `json:"listed"`
-	Stale  bool `json:"stale"` // the newest changes may be missing
+	Listed int  `json:"listed"` // how many were listed
+	Stale  bool `json:"stale"`  // the newest changes may be missing
 }
 
 func (pinsMessage) MessageType() string { return "summary" }

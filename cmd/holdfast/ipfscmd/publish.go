@@ -13,9 +13,9 @@ import (
 
 // publishedMessage is printed by ipfs publish.
 type publishedMessage struct {
-	Root   string `json:"root"`
-	Blocks int64  `json:"blocks"`
-	Bytes  int64  `json:"bytes"`
+	Root   string `json:"root"`          // the root's CID
+	Blocks int64  `json:"blocks"`        // below the root
+	Bytes  int64  `json:"bytes"`         // their size
 	URL    string `json:"url,omitempty"` // of its CAR, if this machine serves IPFS
 }
 
@@ -23,7 +23,7 @@ func (publishedMessage) MessageType() string { return "ipfs_published" }
 
 // unpublishedMessage is printed by ipfs unpublish.
 type unpublishedMessage struct {
-	Root string `json:"root"`
+	Root string `json:"root"` // the root's CID
 }
 
 func (unpublishedMessage) MessageType() string { return "ipfs_unpublished" }

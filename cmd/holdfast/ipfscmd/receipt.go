@@ -22,9 +22,9 @@ import (
 // receiptMessage is printed by receipt --output for an IPFS root.
 type receiptMessage struct {
 	gateways.RootStatement
-	Entry  string `json:"entry"` // the bucket commit
-	Whole  bool   `json:"whole"` // false if holders sign only for the data that this commit added
-	Output string `json:"output"`
+	Entry  string `json:"entry"`  // the bucket commit
+	Whole  bool   `json:"whole"`  // false if holders sign only for the data that this commit added
+	Output string `json:"output"` // the receipt's file
 }
 
 func (receiptMessage) MessageType() string { return "ipfs_receipt" }

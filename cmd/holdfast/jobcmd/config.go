@@ -15,7 +15,6 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
 )
@@ -34,8 +33,9 @@ jobs; watch and drill read [notify].
   schedule = "daily 03:30"
   keep = { daily = 7, monthly = 12, hold = true }
 
-A job has paths, or a command (a list of words) with stdin-name.
-%s
+A job has paths, or a command (a list of words) with stdin-name. Other keys: schedule, tags, mount,
+before, after, unmount, files-from, exclude, iexclude, exclude-file, exclude-caches, exclude-if-present,
+ignore-file, one-file-system, allow-empty, force and metrics-textfile.
 
 schedule takes times such as "mon-fri 03:30, 15:30", a cron expression, or a list of these.
 keep has forget's rules without "keep-", and hold. notify has the route flags of watch,
@@ -44,8 +44,7 @@ limits and notify may also stand at the top, for all jobs. Relative paths begin 
 
 func ConfigCommand(a *cli.App) *cobra.Command {
 	c := cli.Group(&cobra.Command{
-		Use: "config", Short: "show, check and change the jobs of holdfast.toml",
-		Long:    fmt.Sprintf(configHelp, prose.Wrap("Its keys: "+strings.Join(jobs.PlainKeys(), ", ")+".", 100)),
+		Use: "config", Short: "show, check and change the jobs of holdfast.toml", Long: configHelp,
 		Example: "  holdfast config check\n  holdfast config show --origin",
 	})
 	ConfigFlag(c)
@@ -165,7 +164,7 @@ func configShow(a *cli.App) *cobra.Command {
 // settingMessage is printed by config show for each setting of each job.
 type settingMessage struct {
 	Job    string `json:"job"`
-	Key    string `json:"key"`
+	Key    string `json:"key"`    // the setting's name
 	Value  any    `json:"value"`  // a boolean, a string or a list of strings
 	Origin string `json:"origin"` // the flag, variable or place in the file; or "default"
 }

@@ -22,8 +22,8 @@ import (
 // checkMessage is printed by config check for each job.
 type checkMessage struct {
 	Job   string `json:"job"`
-	File  string `json:"file"`
-	Valid bool   `json:"valid"`
+	File  string `json:"file"`  // that defines the job
+	Valid bool   `json:"valid"` // the job has no mistake
 }
 
 func (checkMessage) MessageType() string { return "config_check" }

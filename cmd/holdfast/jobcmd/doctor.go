@@ -94,7 +94,7 @@ func (e *examination) failed(check string, err error) {
 // doctorMessage is printed by doctor at its end.
 type doctorMessage struct {
 	Result node.Result    `json:"result"` // the worst of the checks
-	Checks []vaultFinding `json:"checks"`
+	Checks []vaultFinding `json:"checks"` // what each check has found
 }
 
 func (doctorMessage) MessageType() string { return "doctor" }

@@ -36,11 +36,11 @@ import (
 
 // jobEventMessage is sent on a route by run and schedule check, for a job's alarm and for its end.
 type jobEventMessage struct {
-	ID   string   `json:"id"`
-	Kind string   `json:"kind"` // job_failed, job_missed, job_unknown or job_recovered
-	Who  string   `json:"who"`  // the machine
-	Open bool     `json:"open"` // false for job_recovered
-	Time cli.Time `json:"time,omitzero"`
+	ID   string   `json:"id"`            // of the alarm
+	Kind string   `json:"kind"`          // job_failed, job_missed, job_unknown or job_recovered
+	Who  string   `json:"who"`           // the machine
+	Open bool     `json:"open"`          // false for job_recovered
+	Time cli.Time `json:"time,omitzero"` // of the event
 	announce.JobMessage
 	unattended.Origin
 }

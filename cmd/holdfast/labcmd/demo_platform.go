@@ -37,7 +37,7 @@ const (
 
 // demoPlatformMessage is printed by demo --platform after its last step, when every object was found identical.
 type demoPlatformMessage struct {
-	Merchants      int     `json:"merchants"`
+	Merchants      int     `json:"merchants"`        // that share the bucket
 	Objects        int     `json:"objects"`          // that were compared by key, size and ETag
 	Read           int     `json:"objects_read"`     // of those, the ones whose content was read and compared too
 	Diff           float64 `json:"seconds_diff"`     // for the diff of one merchant

@@ -20,9 +20,9 @@ const demoS3Nodes = 4
 
 // demoS3Message is printed by demo --s3 when its network and vault exist. The lines of serve s3 follow.
 type demoS3Message struct {
-	Home    string `json:"home"`  // HOLDFAST_HOME for other commands
-	Cache   string `json:"cache"` // HOLDFAST_CACHE
-	Kit     string `json:"kit"`
+	Home    string `json:"home"`    // HOLDFAST_HOME for other commands
+	Cache   string `json:"cache"`   // HOLDFAST_CACHE
+	Kit     string `json:"kit"`     // the file of the recovery kit
 	Network string `json:"network"` // --dir for testnet
 }
 

@@ -4,8 +4,8 @@ import "holdfast/testnet"
 
 // demoStepMessage is printed by demo when a step begins.
 type demoStepMessage struct {
-	Step  int    `json:"step"`
-	Title string `json:"title"`
+	Step  int    `json:"step"`  // its number
+	Title string `json:"title"` // what it does
 }
 
 // MessageType implements cli.Message.
@@ -13,8 +13,8 @@ func (demoStepMessage) MessageType() string { return "demo_step" }
 
 // demoNoteMessage is printed by demo for what a step has found.
 type demoNoteMessage struct {
-	Step int    `json:"step"`
-	Text string `json:"text"`
+	Step int    `json:"step"` // the step's number
+	Text string `json:"text"` // what it has found
 }
 
 // MessageType implements cli.Message.
@@ -23,7 +23,7 @@ func (demoNoteMessage) MessageType() string { return "demo_note" }
 // demoSummaryMessage is printed by demo after its last step.
 type demoSummaryMessage struct {
 	SecondsElapsed float64 `json:"seconds_elapsed"`
-	Steps          int     `json:"steps"`
+	Steps          int     `json:"steps"`     // how many have run
 	Identical      bool    `json:"identical"` // every restored file is the same as its source
 }
 
@@ -32,11 +32,11 @@ func (demoSummaryMessage) MessageType() string { return "summary" }
 
 // upMessage is printed by testnet up when the network is ready.
 type upMessage struct {
-	Dir           string   `json:"dir"`
+	Dir           string   `json:"dir"` // the network's folder
 	Network       string   `json:"network"`
-	Nodes         []string `json:"nodes"`
-	Bootstrap     []string `json:"bootstrap"`
-	BootstrapFile string   `json:"bootstrap_file"`
+	Nodes         []string `json:"nodes"`          // their names
+	Bootstrap     []string `json:"bootstrap"`      // their addresses
+	BootstrapFile string   `json:"bootstrap_file"` // that holds those addresses
 }
 
 // MessageType implements cli.Message.
@@ -44,7 +44,7 @@ func (upMessage) MessageType() string { return "testnet_up" }
 
 // webMessage is printed by testnet web and testnet up --web when the page is served.
 type webMessage struct {
-	URL string `json:"url"`
+	URL string `json:"url"` // of the network's page
 }
 
 // MessageType implements cli.Message.
@@ -61,8 +61,8 @@ func (nodeMessage) MessageType() string { return "testnet_node" }
 // changedMessage is printed by testnet add, break, heal and down, as "testnet_add", "testnet_break",
 // "testnet_heal" and "testnet_down".
 type changedMessage struct {
-	Action string   `json:"action"`
-	Nodes  []string `json:"nodes"`
+	Action string   `json:"action"` // what was done
+	Nodes  []string `json:"nodes"`  // the names of the nodes concerned
 
 	kind string
 }

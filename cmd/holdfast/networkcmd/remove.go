@@ -17,11 +17,11 @@ import (
 
 // voteMessage is printed by network remove once this operator's vote is cast or withdrawn.
 type voteMessage struct {
-	Name        string `json:"name"`
+	Name        string `json:"name"` // of the participant to remove
 	Fingerprint string `json:"fingerprint"`
-	Cancelled   bool   `json:"cancelled"`
-	Removed     bool   `json:"removed"` // the removal is final
-	Votes       int    `json:"votes"`
+	Cancelled   bool   `json:"cancelled"`                  // the vote was withdrawn
+	Removed     bool   `json:"removed"`                    // the removal is final
+	Votes       int    `json:"votes"`                      // for the removal so far
 	Needed      int    `json:"votes_needed,omitempty"`     // until it is final
 	Lacking     int    `json:"operators_needed,omitempty"` // that must join and vote, if those that do not answer are gone
 }

@@ -16,8 +16,8 @@ type statusMessage struct {
 	Operators    int               `json:"operators"`      // that are not removed
 	Reachable    int               `json:"reachable"`      // of these
 	Merchants    int               `json:"merchants"`      // that are not removed
-	Majority     int               `json:"votes_needed"`
-	Participants []participantJSON `json:"participants"`
+	Majority     int               `json:"votes_needed"`   // to remove a participant
+	Participants []participantJSON `json:"participants"`   // the operators and merchants
 
 	Waiting []waitingJSON `json:"awaiting_admission,omitempty"` // servers that some vault which follows its operators does not use yet
 
@@ -37,27 +37,27 @@ func inviterJSON(p network.Participant) *messages.Participant {
 }
 
 type participantJSON struct {
-	Name        string                 `json:"name"`
+	Name        string                 `json:"name"` // of the participant
 	Fingerprint string                 `json:"fingerprint"`
-	Key         string                 `json:"key"`
-	Role        string                 `json:"role"`  // operator or merchant
-	State       string                 `json:"state"` // current, departed (all its nodes are leaving) or removed
-	Self        bool                   `json:"self"`
-	Since       *cli.Time              `json:"since,omitzero"`
-	InvitedBy   *messages.Participant  `json:"invited_by,omitempty"` // the founder has none
-	Quota       int64                  `json:"quota,omitempty"`      // a merchant's bytes on each node; 0 for no limit
-	Votes       []messages.Participant `json:"removal_votes,omitempty"`
-	Nodes       []nodeJSON             `json:"nodes,omitempty"`
+	Key         string                 `json:"key"`                     // of the participant
+	Role        string                 `json:"role"`                    // operator or merchant
+	State       string                 `json:"state"`                   // current, departed (all its nodes are leaving) or removed
+	Self        bool                   `json:"self"`                    // it is this machine's participant
+	Since       *cli.Time              `json:"since,omitzero"`          // when it joined
+	InvitedBy   *messages.Participant  `json:"invited_by,omitempty"`    // the founder has none
+	Quota       int64                  `json:"quota,omitempty"`         // a merchant's bytes on each node; 0 for no limit
+	Votes       []messages.Participant `json:"removal_votes,omitempty"` // the operators that have voted to remove it
+	Nodes       []nodeJSON             `json:"nodes,omitempty"`         // that it runs
 }
 
 type nodeJSON struct {
-	Node    string `json:"node"`
+	Node    string `json:"node"`              // its key
 	Reach   string `json:"reach"`             // open, partly, relayed, shut or unknown; silent if it has not answered
 	Through string `json:"through,omitempty"` // the operators of its relays, in words
-	Version string `json:"version,omitempty"`
-	Offered int64  `json:"offered"` // bytes; 0 if it is silent
-	Used    int64  `json:"used"`
-	Leaving bool   `json:"leaving"`
+	Version string `json:"version,omitempty"` // of its program
+	Offered int64  `json:"offered"`           // bytes; 0 if it is silent
+	Used    int64  `json:"used"`              // bytes
+	Leaving bool   `json:"leaving"`           // it is giving its shards away to leave
 	Refusal string `json:"refusal,omitempty"` // the reason, if it counts as silent because it has refused
 
 	AwayUntil *cli.Time `json:"away_until,omitempty"` // the end of an absence that it has announced

@@ -13,7 +13,7 @@ import (
 
 // withdrawalMessage is printed by network invite --withdraw.
 type withdrawalMessage struct {
-	Name      string `json:"name"`
+	Name      string `json:"name"`      // of the invited participant
 	Withdrawn int    `json:"withdrawn"` // invitations
 }
 

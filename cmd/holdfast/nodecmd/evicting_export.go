@@ -22,9 +22,9 @@ import (
 
 // exportMessage is printed by node export at its end.
 type exportMessage struct {
-	To           string `json:"to"`
-	Files        int64  `json:"files"` // that this run has copied
-	Bytes        int64  `json:"bytes"`
+	To           string `json:"to"`            // the folder of the copy
+	Files        int64  `json:"files"`         // that this run has copied
+	Bytes        int64  `json:"bytes"`         // of those files
 	FilesSkipped int64  `json:"files_skipped"` // copied by an earlier run
 	FilesDamaged int64  `json:"files_damaged"` // that could not be read whole
 }

@@ -22,9 +22,9 @@ type evictFactsMessage struct {
 	LastBackup *cli.Time `json:"last_backup,omitzero"` // or commit of the buckets
 	Held       int       `json:"held"`                 // snapshots with an unexpired hold
 	Strict     int       `json:"strict"`               // of these, with a strict one
-	HeldUntil  *cli.Time `json:"held_until,omitzero"`
-	Unread     bool      `json:"unread"` // a part of the history could not be read
-	Silent     []string  `json:"silent"` // members that have not answered, and may know a newer backup
+	HeldUntil  *cli.Time `json:"held_until,omitzero"`  // the end of the last of those holds
+	Unread     bool      `json:"unread"`               // a part of the history could not be read
+	Silent     []string  `json:"silent"`               // members that have not answered, and may know a newer backup
 
 	Before *margin.Margin `json:"margin_with,omitzero"`    // absent on a node that is no member
 	After  *margin.Margin `json:"margin_without,omitzero"` // once this node's shards are gone

@@ -13,10 +13,10 @@ import (
 
 // initMessage is printed by node init.
 type initMessage struct {
-	Dir      string   `json:"dir"`
+	Dir      string   `json:"dir"`  // the node's folder
 	Node     string   `json:"node"` // its key
 	PeerID   string   `json:"peer_id"`
-	Operator string   `json:"operator"`
+	Operator string   `json:"operator"` // its operator's key
 	Network  string   `json:"network"`
 	Zone     string   `json:"zone"`
 	Capacity int64    `json:"capacity"` // in bytes
@@ -42,7 +42,7 @@ func (scrubMessage) MessageType() string { return "node_scrub" }
 
 // volumesMessage is printed by all node volume commands.
 type volumesMessage struct {
-	Volumes []volume.Status `json:"volumes"`
+	Volumes []volume.Status `json:"volumes"` // all of the node's
 }
 
 func (volumesMessage) MessageType() string { return "node_volumes" }
@@ -50,7 +50,7 @@ func (volumesMessage) MessageType() string { return "node_volumes" }
 // doctorMessage is printed by node doctor.
 type doctorMessage struct {
 	Result node.Result    `json:"result"` // the worst of all checks
-	Checks []node.Finding `json:"checks"`
+	Checks []node.Finding `json:"checks"` // what each check has found
 }
 
 func (doctorMessage) MessageType() string { return "node_doctor" }
@@ -71,18 +71,18 @@ func (drainMessage) MessageType() string { return "node_drain" }
 
 // drainProgressMessage is printed by node drain and node leave whenever the progress changes.
 type drainProgressMessage struct {
-	Stage      string `json:"stage"` // always drain
-	ShardsLeft int64  `json:"shards_left"`
-	BytesLeft  int64  `json:"bytes_left"`
-	Shards     int64  `json:"shards"` // at the start of the drain
-	Waits      string `json:"waits"`  // what the drain waits for
+	Stage      string `json:"stage"`       // always drain
+	ShardsLeft int64  `json:"shards_left"` // still to move
+	BytesLeft  int64  `json:"bytes_left"`  // their size
+	Shards     int64  `json:"shards"`      // at the start of the drain
+	Waits      string `json:"waits"`       // what the drain waits for
 }
 
 func (drainProgressMessage) MessageType() string { return "status" }
 
 // drainCancelledMessage is printed by node drain --cancel and node leave --cancel.
 type drainCancelledMessage struct {
-	Dir       string `json:"dir"`
+	Dir       string `json:"dir"`       // the node's folder
 	Cancelled bool   `json:"cancelled"` // always true
 	Live      bool   `json:"live"`      // the running node has applied the change
 }
@@ -91,30 +91,30 @@ func (drainCancelledMessage) MessageType() string { return "node_drain" }
 
 // drainReceiptMessage is printed by node drain --verify.
 type drainReceiptMessage struct {
-	Node        string   `json:"node"`
-	Operator    string   `json:"operator"`
+	Node        string   `json:"node"`           // its key
+	Operator    string   `json:"operator"`       // its operator's key
 	Since       cli.Time `json:"since,omitzero"` // when the drain began
-	Time        cli.Time `json:"time,omitzero"`
-	Vaults      []string `json:"vaults"`      // whose members have signed that the node holds nothing
-	Unconfirmed int64    `json:"unconfirmed"` // shards that no other holder has confirmed
-	Without     []string `json:"without"`     // vaults that were left out
+	Time        cli.Time `json:"time,omitzero"`  // when the receipt was made
+	Vaults      []string `json:"vaults"`         // whose members have signed that the node holds nothing
+	Unconfirmed int64    `json:"unconfirmed"`    // shards that no other holder has confirmed
+	Without     []string `json:"without"`        // vaults that were left out
 }
 
 func (drainReceiptMessage) MessageType() string { return "node_drain_receipt" }
 
 // pauseMessage is printed by node pause.
 type pauseMessage struct {
-	Dir    string   `json:"dir"`
-	Until  cli.Time `json:"until,omitzero"`
-	Reason string   `json:"reason"`
-	Live   bool     `json:"live"` // the running node has applied the change
+	Dir    string   `json:"dir"`            // the node's folder
+	Until  cli.Time `json:"until,omitzero"` // the announced end of the absence
+	Reason string   `json:"reason"`         // as the operator has given it
+	Live   bool     `json:"live"`           // the running node has applied the change
 }
 
 func (pauseMessage) MessageType() string { return "node_pause" }
 
 // resumeMessage is printed by node resume when it ends a pause.
 type resumeMessage struct {
-	Dir  string `json:"dir"`
+	Dir  string `json:"dir"`  // the node's folder
 	Live bool   `json:"live"` // the running node has applied the change
 }
 
@@ -122,8 +122,8 @@ func (resumeMessage) MessageType() string { return "node_resume" }
 
 // newVolumeMessage is printed by node resume with --new-volume or --saved-keys.
 type newVolumeMessage struct {
-	Dir    string `json:"dir"`
-	Node   string `json:"node"`
+	Dir    string `json:"dir"`    // the node's folder
+	Node   string `json:"node"`   // its key
 	Serial int64  `json:"serial"` // of the new certificate
 }
 
@@ -132,16 +132,16 @@ func (newVolumeMessage) MessageType() string { return "node_resume" }
 // allowMessage is printed by node allow for each vault that it allows or lists.
 type allowMessage struct {
 	Vault string    `json:"vault"`
-	Quota int64     `json:"quota"` // in bytes; 0 for no limit
-	Grant bool      `json:"grant"` // the allowance comes from an operator's grant
-	Until *cli.Time `json:"until,omitzero"`
+	Quota int64     `json:"quota"`          // in bytes; 0 for no limit
+	Grant bool      `json:"grant"`          // the allowance comes from an operator's grant
+	Until *cli.Time `json:"until,omitzero"` // when the allowance ends
 }
 
 func (allowMessage) MessageType() string { return "node_allow" }
 
 // disallowMessage is printed by node allow --remove.
 type disallowMessage struct {
-	Dir     string `json:"dir"`
+	Dir     string `json:"dir"` // the node's folder
 	Vault   string `json:"vault"`
 	Removed bool   `json:"removed"` // always true
 }
@@ -150,23 +150,23 @@ func (disallowMessage) MessageType() string { return "node_allow" }
 
 // requestMessage is printed by node request.
 type requestMessage struct {
-	Dir     string `json:"dir"`
-	Node    string `json:"node"`
+	Dir     string `json:"dir"`  // the node's folder
+	Node    string `json:"node"` // its key
 	PeerID  string `json:"peer_id"`
 	Network string `json:"network"`
 	Zone    string `json:"zone"`
 	Serial  int64  `json:"serial"` // of the current certificate; 0 if there is none
-	File    string `json:"file"`
+	File    string `json:"file"`   // that holds the request
 }
 
 func (requestMessage) MessageType() string { return "node_request" }
 
 // certificateFields is embedded in each message about a new certificate.
 type certificateFields struct {
-	Node     string   `json:"node"`
-	Operator string   `json:"operator"`
+	Node     string   `json:"node"`     // its key
+	Operator string   `json:"operator"` // its operator's key
 	Zone     string   `json:"zone"`
-	Serial   int64    `json:"serial"`
+	Serial   int64    `json:"serial"` // of the certificate
 	Expires  cli.Time `json:"certificate_expires,omitzero"`
 }
 
@@ -178,7 +178,7 @@ func certificateFieldsOf(c ledger.NodeCertificate) certificateFields {
 type certificateMessage struct {
 	certificateFields
 	Name string `json:"name"` // of the operator
-	Dir  string `json:"dir"`
+	Dir  string `json:"dir"`  // the node's folder
 	Live bool   `json:"live"` // the running node uses the certificate
 }
 
@@ -202,20 +202,20 @@ type certificatePlace struct {
 
 // operatorMessage is printed by operator init.
 type operatorMessage struct {
-	Name     string `json:"name"`
+	Name     string `json:"name"`     // of the operator
 	Operator string `json:"operator"` // the public key
-	KeyFile  string `json:"key_file"`
+	KeyFile  string `json:"key_file"` // that holds the secret key
 }
 
 func (operatorMessage) MessageType() string { return "operator" }
 
 // grantMessage is printed by operator grant.
 type grantMessage struct {
-	Operator string    `json:"operator"`
+	Operator string    `json:"operator"` // the key that has signed the grant
 	Vault    string    `json:"vault"`
-	Quota    int64     `json:"quota"` // bytes on each node; 0 for no limit
-	File     string    `json:"file"`
-	Until    *cli.Time `json:"until,omitzero"`
+	Quota    int64     `json:"quota"`          // bytes on each node; 0 for no limit
+	File     string    `json:"file"`           // that holds the grant
+	Until    *cli.Time `json:"until,omitzero"` // when the grant ends
 }
 
 func (grantMessage) MessageType() string { return "operator_grant" }

@@ -74,10 +74,10 @@ func nodeLeave(a *cli.App) *cobra.Command {
 type leaveMessage struct {
 	Safe    bool         `json:"safe"`    // the node can be switched off for good
 	Waiting []string     `json:"waiting"` // what it waits for, in sentences
-	Drain   drain.Status `json:"drain"`
+	Drain   drain.Status `json:"drain"`   // how far the shards have moved
 
-	NoticeEnds cli.Time `json:"notice_ends"`
-	Overdue    []string `json:"overdue"` // after the notice: what each vault would lose without the node, and the command for that
+	NoticeEnds cli.Time `json:"notice_ends"` // the end of the notice to the vaults' owners
+	Overdue    []string `json:"overdue"`     // after the notice: what each vault would lose without the node, and the command for that
 }
 
 func (leaveMessage) MessageType() string { return "node_leave" }

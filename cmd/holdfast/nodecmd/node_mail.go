@@ -18,7 +18,7 @@ import (
 
 // nodeMailMessage is printed by node mail.
 type nodeMailMessage struct {
-	Dir       string `json:"dir"`
+	Dir       string `json:"dir"`       // the node's folder
 	Guardians bool   `json:"guardians"` // node.toml allows mail to guardians
 	Live      bool   `json:"live"`      // the node was restarted, and goes by it
 }

@@ -19,11 +19,11 @@ import (
 
 // moveMessage is printed by each step of node move.
 type moveMessage struct {
-	Stage string `json:"stage"` // copied, sealed, arrived or cancelled
-	Dir   string `json:"dir"`
-	To    string `json:"to,omitempty"`
-	Bytes int64  `json:"bytes"` // that this step has sent
-	Next  string `json:"next"`  // the command to run next
+	Stage string `json:"stage"`        // copied, sealed, arrived or cancelled
+	Dir   string `json:"dir"`          // the node's folder
+	To    string `json:"to,omitempty"` // the value of --to
+	Bytes int64  `json:"bytes"`        // that this step has sent
+	Next  string `json:"next"`         // the command to run next
 }
 
 func (moveMessage) MessageType() string { return "node_move" }
@@ -163,7 +163,7 @@ func explainMove(err error) error {
 	case errors.Is(err, context.Canceled):
 		return exit.WithHint(err, exit.Interrupted, "run the same command again; it goes on where it has stopped")
 	case errors.Is(err, relocate.ErrUncopyable), errors.Is(err, relocate.ErrPrivate):
-		return exit.WithHint(err, exit.Failed, "take it out of the node's folder, or mend it if the node needs it; then run the same command again")
+		return exit.WithHint(err, exit.Failed, "take it out of the node's folder, or repair it if the node needs it; then run the same command again")
 	}
 	return err
 }

@@ -19,9 +19,9 @@ import (
 
 // restartedMessage is printed by node restart once the node answers again.
 type restartedMessage struct {
-	Dir     string `json:"dir"`
+	Dir     string `json:"dir"`     // the node's folder
 	Version string `json:"version"` // of the program that runs now
-	PID     int    `json:"pid"`
+	PID     int    `json:"pid"`     // of the new process
 }
 
 func (restartedMessage) MessageType() string { return "node_restarted" }

@@ -18,8 +18,8 @@ import (
 
 // keysSavedMessage is printed by node save-keys once the file is on its disk.
 type keysSavedMessage struct {
-	File string `json:"file"`
-	Node string `json:"node"`
+	File string `json:"file"` // that holds the keys
+	Node string `json:"node"` // the node's public key
 }
 
 func (keysSavedMessage) MessageType() string { return "node_keys_saved" }

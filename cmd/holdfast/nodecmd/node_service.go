@@ -15,7 +15,7 @@ import (
 
 // serviceMessage is printed by node service install once the node answers, or at the end of a dry run.
 type serviceMessage struct {
-	Dir       string `json:"dir"`
+	Dir       string `json:"dir"` // the node's folder
 	Unit      string `json:"unit"`
 	Scheduler string `json:"scheduler"`
 	Log       string `json:"log"`     // says where the log is
@@ -27,7 +27,7 @@ func (serviceMessage) MessageType() string { return "node_service" }
 
 // serviceRemovedMessage is printed by node service remove.
 type serviceRemovedMessage struct {
-	Dir    string `json:"dir"`
+	Dir    string `json:"dir"` // the node's folder
 	Unit   string `json:"unit"`
 	Found  bool   `json:"found"` // the service was installed
 	DryRun bool   `json:"dry_run"`

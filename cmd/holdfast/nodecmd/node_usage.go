@@ -81,14 +81,14 @@ type usageMessage struct {
 	Complete       bool     `json:"complete"`               // the month is counted to its end
 	Until          cli.Time `json:"counted_until,omitzero"` // up to which storage is counted
 	Average        int64    `json:"stored_average"`         // over the month; in the running month, up to counted_until
-	Peak           int64    `json:"stored_peak"`
-	End            int64    `json:"stored_end"` // at counted_until
-	Received       int64    `json:"received"`   // repair and audits included
-	Sent           int64    `json:"sent"`       // repair and audits included
-	RepairReceived int64    `json:"repair_received"`
-	RepairSent     int64    `json:"repair_sent"`
-	AuditReceived  int64    `json:"audit_received"`
-	AuditSent      int64    `json:"audit_sent"`
+	Peak           int64    `json:"stored_peak"`            // the most in the month
+	End            int64    `json:"stored_end"`             // at counted_until
+	Received       int64    `json:"received"`               // repair and audits included
+	Sent           int64    `json:"sent"`                   // repair and audits included
+	RepairReceived int64    `json:"repair_received"`        // the part of received that was for repairs
+	RepairSent     int64    `json:"repair_sent"`            // the part of sent that was for repairs
+	AuditReceived  int64    `json:"audit_received"`         // the part of received that was for audits
+	AuditSent      int64    `json:"audit_sent"`             // the part of sent that was for audits
 
 	LastBackup *cli.Time `json:"last_backup,omitzero"`   // or commit, as of now; only from a running member in a closed network
 	Newest     string    `json:"newest_vault,omitempty"` // of the same participant, if that one has a newer backup

@@ -194,16 +194,16 @@ func (k *checking) troubles(r offsite.Report, now time.Time) (all []string) {
 // checkMessage is printed by offsite check for each vault at the address.
 type checkMessage struct {
 	Vault       string    `json:"vault"`
-	Sound       bool      `json:"sound"`
-	Troubles    []string  `json:"troubles,omitempty"`
-	Snapshots   int       `json:"snapshots"`         // that are not deleted, with the commits of buckets
-	Deleted     int       `json:"deleted_snapshots"` // in the last 60 days
-	Newest      *cli.Time `json:"newest,omitempty"`  // when the last snapshot arrived, by the provider's clock
-	Objects     int64     `json:"objects"`
-	Bytes       int64     `json:"bytes"`
-	Missing     int       `json:"missing"`
-	Sampled     int       `json:"sampled"`
-	Damaged     int       `json:"damaged"`
+	Sound       bool      `json:"sound"`                  // the check has found no trouble
+	Troubles    []string  `json:"troubles,omitempty"`     // what is wrong with the copy
+	Snapshots   int       `json:"snapshots"`              // that are not deleted, with the commits of buckets
+	Deleted     int       `json:"deleted_snapshots"`      // in the last 60 days
+	Newest      *cli.Time `json:"newest,omitempty"`       // when the last snapshot arrived, by the provider's clock
+	Objects     int64     `json:"objects"`                // that the snapshots need
+	Bytes       int64     `json:"bytes"`                  // their size
+	Missing     int       `json:"missing"`                // of those, the ones that the copy lacks
+	Sampled     int       `json:"sampled"`                // objects whose content was tested
+	Damaged     int       `json:"damaged"`                // objects that have failed the test
 	Foreign     int       `json:"foreign"`                // delete markers and overwrites of the last 30 days
 	Unlocked    int       `json:"unlocked"`               // samples
 	LockedUntil *cli.Time `json:"locked_until,omitempty"` // the earliest end of a sampled lock

@@ -128,25 +128,25 @@ func (r *running) printSurplus(record destination.Record, s offsite.Surplus) {
 
 // surplusMessage is printed by offsite run --free-now before it deletes anything.
 type surplusMessage struct {
-	Address     string            `json:"address"`
-	Objects     int64             `json:"objects"` // of released data that goes
-	Bytes       int64             `json:"bytes"`
+	Address     string            `json:"address"`       // of the copy
+	Objects     int64             `json:"objects"`       // of released data that goes
+	Bytes       int64             `json:"bytes"`         // of those objects
 	Snapshots   []surplusSnapshot `json:"snapshots"`     // deleted ones that the copy can restore until then; newest first
 	MayHaveMore bool              `json:"may_have_more"` // older snapshots are not listed
 	LockedBytes int64             `json:"locked_bytes"`  // of released data that stays
-	Vaults      []surplusVault    `json:"other_vaults"`
+	Vaults      []surplusVault    `json:"other_vaults"`  // that have a copy in the same place
 }
 
 type surplusSnapshot struct {
 	ID     string   `json:"snapshot_id"`
-	Time   cli.Time `json:"time"`
+	Time   cli.Time `json:"time"`           // of the snapshot
 	IsLast bool     `json:"last_of_source"` // the copy has no other whole snapshot of its source
 }
 
 type surplusVault struct {
 	Vault string `json:"vault"`
-	Bytes int64  `json:"bytes"`
-	Goes  bool   `json:"goes"` // its whole copy is deleted
+	Bytes int64  `json:"bytes"` // the size of its copy
+	Goes  bool   `json:"goes"`  // its whole copy is deleted
 }
 
 func (surplusMessage) MessageType() string { return "offsite_surplus" }

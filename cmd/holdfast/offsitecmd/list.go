@@ -18,8 +18,8 @@ import (
 
 // copyMessage is printed by offsite list for each copy, as the last run has left it.
 type copyMessage struct {
-	ID          string    `json:"id"`
-	Address     string    `json:"address"`
+	ID          string    `json:"id"`                     // of the copy
+	Address     string    `json:"address"`                // of the copy
 	Name        string    `json:"name,omitempty"`         // of a friend
 	Locked      bool      `json:"locked"`                 // the provider's locks were proved
 	Complete    *cli.Time `json:"complete,omitempty"`     // it has every commit up to then
@@ -27,10 +27,10 @@ type copyMessage struct {
 	LockedUntil *cli.Time `json:"locked_until,omitempty"` // the end of the earliest lock
 	Verified    *cli.Time `json:"verified,omitempty"`     // the last listing with samples
 	Due         cli.Time  `json:"due"`                    // when it becomes overdue
-	Objects     int64     `json:"objects"`
-	Bytes       int64     `json:"bytes"`
-	Failure     string    `json:"failure,omitempty"`  // of the last run
-	Troubles    []string  `json:"troubles,omitempty"` // forked, harmed, key-refused, lock-runs-out, failing, overdue or unread
+	Objects     int64     `json:"objects"`                // in the copy
+	Bytes       int64     `json:"bytes"`                  // their size
+	Failure     string    `json:"failure,omitempty"`      // of the last run
+	Troubles    []string  `json:"troubles,omitempty"`     // forked, harmed, key-refused, lock-runs-out, failing, overdue or unread
 
 	UncommittedBytes int64     `json:"uncommitted_bytes,omitempty"` // of those writes, if they could be seen
 	UncommittedSince *cli.Time `json:"uncommitted_since,omitempty"` // the time of the last commit before them

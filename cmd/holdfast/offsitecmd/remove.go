@@ -20,8 +20,8 @@ import (
 
 // removedMessage is printed by offsite remove.
 type removedMessage struct {
-	ID          string    `json:"id"`
-	Address     string    `json:"address"`
+	ID          string    `json:"id"`                     // of the copy
+	Address     string    `json:"address"`                // of the copy
 	LongestLock *cli.Time `json:"longest_lock,omitempty"` // from then on, all of the copy can be deleted
 }
 

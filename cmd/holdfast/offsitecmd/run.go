@@ -170,7 +170,7 @@ func (r *running) noteHealing(result offsite.Result) {
 		return
 	}
 	r.unhealed = exit.WithRemedy(left, exit.Attention,
-		remedy.Stepf("mend that, and run the command again; meanwhile, restore with: %v", remedy.Command{"recover", "--phrase-file", "KIT", "--offsite", result.Address.String()}))
+		remedy.Stepf("fix that, and run the command again; meanwhile, restore with: %v", remedy.Command{"recover", "--phrase-file", "KIT", "--offsite", result.Address.String()}))
 }
 
 func (r *running) lostText(segments int) string {
@@ -210,7 +210,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	}
 	found := fmt.Errorf("%s was found with %s, and is whole again", result.Place(), health.HarmText(result.Harm))
 	if result.Harm.Damaged > result.Traced && result.OnlySampled {
-		found = fmt.Errorf("%s was found with %s; what this run has found is mended, but only samples were read", result.Place(), health.HarmText(result.Harm))
+		found = fmt.Errorf("%s was found with %s; what this run has found is repaired, but only samples were read", result.Place(), health.HarmText(result.Harm))
 	}
 	if r.depth() == offsite.Weekly {
 		r.Warn("%v", found)
@@ -260,13 +260,13 @@ func collectOften() (undo func()) {
 // runMessage is printed by offsite run and offsite add for each copy that is up to date, or whose disk or friend is away.
 type runMessage struct {
 	copyMessage
-	Result      string `json:"result"` // complete or away
-	SentObjects int64  `json:"sent_objects"`
-	SentBytes   int64  `json:"sent_bytes"`
-	Renewed     int64  `json:"renewed_locks"`
-	Deleted     int64  `json:"deleted_objects"`
-	Sampled     int64  `json:"verified_objects"`
-	Healed      int64  `json:"healed_segments"` // that the vault had lost, and has got back
+	Result      string `json:"result"`           // complete or away
+	SentObjects int64  `json:"sent_objects"`     // uploaded by this run
+	SentBytes   int64  `json:"sent_bytes"`       // their size
+	Renewed     int64  `json:"renewed_locks"`    // objects whose locks were extended
+	Deleted     int64  `json:"deleted_objects"`  // that the copy no longer needs
+	Sampled     int64  `json:"verified_objects"` // whose content was tested
+	Healed      int64  `json:"healed_segments"`  // that the vault had lost, and has got back
 }
 
 func (runMessage) MessageType() string { return "offsite_run" }

@@ -28,7 +28,7 @@ type shareRequestMessage struct {
 	VaultName string       `json:"vault_name"` // what that guardian calls the vault
 	Words     invite.Words `json:"words"`      // to read to the guardian
 	Threshold int          `json:"threshold"`  // shares that are needed
-	Arrived   bool         `json:"arrived"`
+	Arrived   bool         `json:"arrived"`    // this guardian's share has arrived
 }
 
 func (shareRequestMessage) MessageType() string { return "share_request" }

@@ -115,7 +115,7 @@ func (d *deadDisks) listLocked(ctx context.Context, t *offline.Table, name strin
 // objectsMessage is printed by recover --offline --objects at its end.
 type objectsMessage struct {
 	Objects int64    `json:"objects"` // that are in the target now
-	Bytes   int64    `json:"bytes"`
+	Bytes   int64    `json:"bytes"`   // their size
 	Missing []string `json:"missing"` // the CIDs of those that cannot be read from these disks
 }
 

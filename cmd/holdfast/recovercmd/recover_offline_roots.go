@@ -39,11 +39,11 @@ const (
 
 // diskRootMessage is printed by recover --offline for each IPFS root, with --list and with --bucket _ipfs.
 type diskRootMessage struct {
-	Root      string `json:"root"`
-	Name      string `json:"name,omitempty"` // of its pin
-	Blocks    int64  `json:"blocks"`         // 0 if it has no pin
-	Bytes     int64  `json:"bytes"`
-	Published bool   `json:"published"`
+	Root      string `json:"root"`            // the root's CID
+	Name      string `json:"name,omitempty"`  // of its pin
+	Blocks    int64  `json:"blocks"`          // 0 if it has no pin
+	Bytes     int64  `json:"bytes"`           // of those blocks
+	Published bool   `json:"published"`       // the root was served without a token
 	State     string `json:"state,omitempty"` // restored, present (from an earlier run), partial or lost; empty with --list
 	File      string `json:"file,omitempty"`  // the CAR's name in the target
 }
@@ -52,7 +52,7 @@ func (diskRootMessage) MessageType() string { return "ipfs_root" }
 
 // rootsMessage is printed by recover --offline --bucket _ipfs at its end.
 type rootsMessage struct {
-	Roots    int `json:"roots"`
+	Roots    int `json:"roots"`          // on the disks
 	Complete int `json:"roots_complete"` // whose CAR is in the target
 }
 

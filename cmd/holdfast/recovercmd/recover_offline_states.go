@@ -9,7 +9,7 @@ import (
 
 // diskStateMessage is printed by recover --list for each held state of the buckets on the disks.
 type diskStateMessage struct {
-	ID   string   `json:"id"`
+	ID   string   `json:"id"`            // of the state
 	Time cli.Time `json:"time,omitzero"` // that --at takes
 }
 

@@ -37,7 +37,7 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 			"machine, host and set of paths separately, or as --group-by says. Each of these sources always\n" +
 			"keeps its newest complete snapshot that is not empty.\n\n" +
 			"Without --apply the command only prints a list. With --apply it requests the\n" +
-			"deletion. Snapshots that routine expiry covers, and no hold, are deleted at once. The others\n" +
+			"deletion. Snapshots that automatic expiry covers, and no hold, are deleted at once. The others\n" +
 			"wait for the guardians' approval and the cooling-off period, and any guardian can veto. Once the\n" +
 			"request has passed, the same command or holdfast release run carries it out.\n\n" +
 			"With --keep-* the command can run every night: it requests only what may be deleted now, carries\n" +
@@ -73,7 +73,9 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 
 func defineForget(a *cli.App, c *cobra.Command, f *deleting.ForgetFlags, now *atonce.Flags) (warnRepeated func()) {
 	fl := c.Flags()
-	KeepFlags(cli.KeyFlags{Set: fl}, f)
+	KeepFlags(fl, &f.Policy)
+	fl.StringArrayVar(&f.Tags, "keep-tag", nil, "keep snapshots with this tag; a,b means both tags")
+	fl.BoolVar(&f.Hold, "hold", false, "protect from automatic expiry what is kept by its time or tag")
 	fl.BoolVar(&f.Apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")
 	fl.BoolVar(&f.Prune, "prune", false, "the same as --apply: nodes free the space by themselves")
 	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "only print the list, even with --apply or --prune")
@@ -331,7 +333,7 @@ type decision struct {
 
 // forgetMessage is printed by forget for each snapshot that it has judged.
 type forgetMessage struct {
-	ID        string    `json:"id"`
+	ID        string    `json:"id"` // of the snapshot
 	ShortID   string    `json:"short_id"`
 	Time      *cli.Time `json:"time,omitzero"`       // absent with closed
 	Action    string    `json:"action"`              // keep, forget, asked (a request exists) or refused (one was vetoed or undone)

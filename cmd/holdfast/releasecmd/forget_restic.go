@@ -9,9 +9,9 @@ import (
 
 // resticGroup is printed by forget --compat restic, in one array with an element for each source.
 type resticGroup struct {
-	Device  string          `json:"device"`
-	Host    string          `json:"host"`
-	Paths   []string        `json:"paths"`
+	Device  string          `json:"device"` // the name of the source's device
+	Host    string          `json:"host"`   // the source's host name
+	Paths   []string        `json:"paths"`  // that the source backs up
 	Tags    []string        `json:"tags"`
 	Keep    []snaps.Element `json:"keep"`    // snapshot messages
 	Reasons []resticReason  `json:"reasons"` // one for each that is kept
@@ -19,8 +19,8 @@ type resticGroup struct {
 }
 
 type resticReason struct {
-	Snapshot snaps.Element `json:"snapshot"`
-	Matches  []string      `json:"matches"` // why it is kept
+	Snapshot snaps.Element `json:"snapshot"` // that is kept
+	Matches  []string      `json:"matches"`  // why it is kept
 }
 
 // resticChoice is a choice as restic's one JSON document. Named snapshots are one group.

@@ -36,8 +36,8 @@ type holdFlags struct {
 func HoldCommand(a *cli.App) *cobra.Command {
 	var f holdFlags
 	c := &cobra.Command{
-		Use: "hold SNAP... --until TIME", Short: "protect snapshots from routine expiry until a date",
-		Long: "Routine expiry never takes a held snapshot. It can still be deleted by name, with the\n" +
+		Use: "hold SNAP... --until TIME", Short: "protect snapshots from automatic expiry until a date",
+		Long: "Automatic expiry never takes a held snapshot. It can still be deleted by name, with the\n" +
 			"guardians' approval and the cooling-off. With --strict nothing can delete it before the date;\n" +
 			"the vault's rules limit how far ahead that may be.\n\n" +
 			"A hold can be extended, but never shortened or removed.",
@@ -186,7 +186,7 @@ func holdListCommand(a *cli.App) *cobra.Command {
 		Use: "list", Short: "list what is held, and until when", Args: cli.Exactly(0), Example: "  holdfast hold list",
 		RunE: func(c *cobra.Command, _ []string) error { return listHolds(c.Context(), a, accept) },
 	}
-	c.Flags().BoolVar(&accept, "accept", false, "at a trustee: end this machine's alarms about the long past")
+	c.Flags().BoolVar(&accept, "accept", false, "at a trustee: end this machine's alarms about monthly and yearly states")
 	return c
 }
 
@@ -236,15 +236,15 @@ func listHolds(ctx context.Context, a *cli.App, accept bool) error {
 
 // holdMessage is printed by hold, hold list and forget --hold. It sums up the holds of one snapshot.
 type holdMessage struct {
-	ID          string        `json:"id"`
+	ID          string        `json:"id"` // of the snapshot
 	ShortID     string        `json:"short_id"`
-	Time        cli.Time      `json:"time,omitzero"` // of the snapshot; for a state of the buckets, the time that opens it
-	Until       cli.Time      `json:"until,omitzero"`
-	Strict      bool          `json:"strict"` // a strict hold is in force
-	StrictUntil *cli.Time     `json:"strict_until,omitzero"`
-	Kind        datakind.Kind `json:"kind"`             // snapshots, objects, locked_versions, or bucket_objects for a state of all buckets and pins
-	Label       *cli.Time     `json:"label,omitzero"`   // of a state that a move has carried: its original date, as its writer claims
-	Carried     *cli.Time     `json:"carried,omitzero"` // the certified time at which such a state entered this vault
+	Time        cli.Time      `json:"time,omitzero"`         // of the snapshot; for a state of the buckets, the time that opens it
+	Until       cli.Time      `json:"until,omitzero"`        // the end of its last hold
+	Strict      bool          `json:"strict"`                // a strict hold is in force
+	StrictUntil *cli.Time     `json:"strict_until,omitzero"` // the end of its last strict hold
+	Kind        datakind.Kind `json:"kind"`                  // snapshots, objects, locked_versions, or bucket_objects for a state of all buckets and pins
+	Label       *cli.Time     `json:"label,omitzero"`        // of a state that a move has carried: its original date, as its writer claims
+	Carried     *cli.Time     `json:"carried,omitzero"`      // the certified time at which such a state entered this vault
 }
 
 func (holdMessage) MessageType() string { return "hold" }

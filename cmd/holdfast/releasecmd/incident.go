@@ -150,9 +150,9 @@ type verifiedMessage struct {
 	Vault       string   `json:"vault"`
 	Fingerprint string   `json:"fingerprint"`
 	SealedAt    cli.Time `json:"sealed_at,omitzero"` // when the members countersigned the export
-	Requests    int      `json:"requests"`
-	Events      int      `json:"events"`
-	Gaps        []string `json:"gaps"` // what the export may lack
+	Requests    int      `json:"requests"`           // in the export
+	Events      int      `json:"events"`             // in the export
+	Gaps        []string `json:"gaps"`               // what the export may lack
 }
 
 func (verifiedMessage) MessageType() string { return "incident_verified" }

@@ -222,18 +222,18 @@ func tagLog(ctx context.Context, a *cli.App) error {
 
 // retaggedMessage is printed by tag for each snapshot whose tags change.
 type retaggedMessage struct {
-	OldID   string   `json:"old_snapshot_id"`
+	OldID   string   `json:"old_snapshot_id"` // the snapshot's ID
 	NewID   string   `json:"new_snapshot_id"` // the same as old_snapshot_id
 	Tags    []string `json:"tags"`
-	Added   []string `json:"added"`
-	Removed []string `json:"removed"`
+	Added   []string `json:"added"`   // tags that it has gained
+	Removed []string `json:"removed"` // tags that it has lost
 }
 
 func (retaggedMessage) MessageType() string { return "changed" }
 
 // tagSummaryMessage is printed by tag at the end.
 type tagSummaryMessage struct {
-	Changed int  `json:"changed_snapshots"`
+	Changed int  `json:"changed_snapshots"` // whose tags have changed
 	DryRun  bool `json:"dry_run"`
 }
 
@@ -241,12 +241,12 @@ func (tagSummaryMessage) MessageType() string { return "summary" }
 
 // tagChangeMessage is printed by tag --log for each change.
 type tagChangeMessage struct {
-	Record   string   `json:"record"` // the ledger entry that holds the change
-	Time     cli.Time `json:"time,omitzero"`
-	Device   string   `json:"device"`
-	Original string   `json:"original"` // the ID of the snapshot, or of its original if it was rewritten or copied
-	Added    []string `json:"added"`
-	Removed  []string `json:"removed"`
+	Record   string   `json:"record"`        // the ledger entry that holds the change
+	Time     cli.Time `json:"time,omitzero"` // of the change
+	Device   string   `json:"device"`        // the name of the device that made it
+	Original string   `json:"original"`      // the ID of the snapshot, or of its original if it was rewritten or copied
+	Added    []string `json:"added"`         // tags that the snapshot has gained
+	Removed  []string `json:"removed"`       // tags that it has lost
 }
 
 func (tagChangeMessage) MessageType() string { return "tag_change" }

@@ -132,11 +132,11 @@ func entriesOf(all []requests.Trashed) (entries []ident.CID) {
 
 // trashedMessage is printed by trash list for each deleted snapshot. A visitor gets no fields of the snapshot.
 type trashedMessage struct {
-	ID      string `json:"id"`
+	ID      string `json:"id"` // of the snapshot
 	ShortID string `json:"short_id"`
 	*snaps.Message
 	Request   string    `json:"request"`
-	DeletedAt cli.Time  `json:"deleted_at,omitzero"`
+	DeletedAt cli.Time  `json:"deleted_at,omitzero"` // when it went into the trash
 	UndoUntil *cli.Time `json:"undo_until,omitzero"` // absent if too few members answered
 }
 

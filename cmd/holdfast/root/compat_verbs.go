@@ -17,11 +17,11 @@ const resticVersion = "0.19.0"
 
 // versionMessage is printed by version.
 type versionMessage struct {
-	Version   string `json:"version"` // with --compat restic, the release of restic that is followed
-	Holdfast  string `json:"holdfast_version"`
-	GoVersion string `json:"go_version"`
-	GoOS      string `json:"go_os"`
-	GoArch    string `json:"go_arch"`
+	Version   string `json:"version"`          // with --compat restic, the release of restic that is followed
+	Holdfast  string `json:"holdfast_version"` // this program's version
+	GoVersion string `json:"go_version"`       // of the Go release that built it
+	GoOS      string `json:"go_os"`            // the system that it is built for
+	GoArch    string `json:"go_arch"`          // the processor that it is built for
 }
 
 // MessageType implements cli.Message.

@@ -15,7 +15,7 @@ import (
 
 // manMessage is printed by man when the pages are written.
 type manMessage struct {
-	Dir string `json:"dir"`
+	Dir string `json:"dir"` // the folder of the manual pages
 }
 
 // MessageType implements cli.Message.

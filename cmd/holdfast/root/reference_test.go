@@ -3,6 +3,7 @@ package root
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +19,8 @@ const referenceHead = `# Commands
 
 <!-- Generated from the help texts: HOLDFAST_WRITE_DOCS=1 go test ./cmd/holdfast/root -run TestCommandReference -->
 
-This page has every command with its flags, as ` + "`holdfast COMMAND --help`" + ` shows them. See also the
+This page has every command with its flags, as ` + "`holdfast COMMAND --help`" + ` shows them. A flag that several commands share is
+described at the first of them. See also the
 [input syntax](local-files.md#input-syntax), the [exit codes](exit-codes.md) and the [JSON messages](json.md).
 The commands and flags that exist only for restic's scripts are in [Moving from restic](../guides/move.md).
 `
@@ -45,13 +47,29 @@ func commandReference() string {
 	root := newRoot(&cli.App{})
 	root.InitDefaultCompletionCmd()
 	root.InitDefaultVersionFlag()
-	var page strings.Builder
+	page := &referencePage{describedAt: map[string]string{}}
 	page.WriteString(referenceHead)
-	writeCommand(&page, root)
+	writeCommand(page, root)
 	return page.String()
 }
 
-func writeCommand(page *strings.Builder, c *cobra.Command) {
+func TestCommandReferenceDescribesAFlagOnce(t *testing.T) {
+	seen := map[string]bool{}
+	for line := range strings.Lines(commandReference()) {
+		if strings.HasPrefix(line, "| `-") && seen[line] {
+			t.Errorf("this row is repeated: %s", line)
+		}
+		seen[line] = true
+	}
+}
+
+// referencePage is the text of commands.md so far.
+type referencePage struct {
+	strings.Builder
+	describedAt map[string]string // the command that has a flag's row, by that row
+}
+
+func writeCommand(page *referencePage, c *cobra.Command) {
 	fmt.Fprintf(page, "\n## %s\n\n%s\n", c.CommandPath(), strings.TrimRight(markdown(cmp.Or(c.Long, c.Short)), "\n"))
 	subs := slices.DeleteFunc(slices.Clone(c.Commands()), func(sub *cobra.Command) bool { return sub.Hidden })
 	if _, arguments, ok := strings.Cut(c.Use, " "); ok {
@@ -80,28 +98,47 @@ func writeCommand(page *strings.Builder, c *cobra.Command) {
 	}
 }
 
-// writeFlags lists an inherited flag only at the command that defines it.
-func writeFlags(page *strings.Builder, c *cobra.Command, hasSubs bool) {
+// writeFlags lists an inherited flag only at the command that defines it. A flag that an earlier command has
+// with the same meaning and default is only named, with a link to that command.
+func writeFlags(page *referencePage, c *cobra.Command, hasSubs bool) {
 	head := "\n| Flag | Meaning | Default |\n|---|---|---|\n"
+	shared := map[string][]string{} // by the earlier command
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Hidden {
 			return
 		}
-		value, text := pflag.UnquoteUsage(f)
-		name := "--" + f.Name
-		if f.Shorthand != "" {
-			name = "-" + f.Shorthand + ", " + name
+		row := flagRow(f, hasSubs && c.PersistentFlags().Lookup(f.Name) != nil)
+		if earlier, isShared := page.describedAt[row]; isShared {
+			shared[earlier] = append(shared[earlier], "`--"+f.Name+"`")
+			return
 		}
-		if value != "" && f.NoOptDefVal == "" {
-			name += " " + value
-		}
-		if hasSubs && c.PersistentFlags().Lookup(f.Name) != nil {
-			text += "; also for the commands below"
-		}
-		fmt.Fprintf(page, "%s| `%s` | %s | %s |\n", head, strings.ReplaceAll(name, "|", `\|`),
-			markdown(strings.Join(strings.Fields(text), " ")), markdown(shownDefault(f)))
+		page.describedAt[row] = c.CommandPath()
+		page.WriteString(head + row)
 		head = ""
 	})
+	if len(shared) > 0 {
+		page.WriteString("\nShared flags:\n\n")
+	}
+	for _, earlier := range slices.Sorted(maps.Keys(shared)) {
+		fmt.Fprintf(page, "- as in [%s](#%s): %s\n",
+			strings.TrimPrefix(earlier, "holdfast "), strings.ReplaceAll(earlier, " ", "-"), strings.Join(shared[earlier], ", "))
+	}
+}
+
+func flagRow(f *pflag.Flag, isInherited bool) string {
+	value, text := pflag.UnquoteUsage(f)
+	name := "--" + f.Name
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
+	}
+	if value != "" && f.NoOptDefVal == "" {
+		name += " " + value
+	}
+	if isInherited {
+		text += "; also for the commands below"
+	}
+	return fmt.Sprintf("| `%s` | %s | %s |\n", strings.ReplaceAll(name, "|", `\|`),
+		markdown(strings.Join(strings.Fields(text), " ")), markdown(shownDefault(f)))
 }
 
 // shownDefault is empty for a zero value, and where the flag's own text gives the default.

@@ -19,20 +19,20 @@ const maxLogged = 1024
 
 // accessMessage is printed by serve s3 with --access-log for each request, on standard error or into the file.
 type accessMessage struct {
-	Time      cli.Time `json:"time,omitzero"` // of its start
-	ID        string   `json:"id"`            // as in x-amz-request-id
-	Remote    string   `json:"remote"`
+	Time      cli.Time `json:"time,omitzero"`            // of its start
+	ID        string   `json:"id"`                       // as in x-amz-request-id
+	Remote    string   `json:"remote"`                   // the client's address
 	User      string   `json:"user,omitempty"`           // the name of the access key
 	DerivedID string   `json:"derived_key_id,omitempty"` // of a key that was derived from that one
-	Method    string   `json:"method"`
-	Operation string   `json:"operation"`
+	Method    string   `json:"method"`                   // of HTTP
+	Operation string   `json:"operation"`                // of S3, such as GetObject
 	Bucket    string   `json:"bucket,omitempty"`
-	Key       string   `json:"key,omitempty"`
-	Status    int      `json:"status"`
-	Code      string   `json:"code,omitempty"` // S3's error code
-	Received  int64    `json:"bytes_received"`
-	Sent      int64    `json:"bytes_sent"`
-	Seconds   float64  `json:"seconds"`
+	Key       string   `json:"key,omitempty"`     // of the object
+	Status    int      `json:"status"`            // of HTTP
+	Code      string   `json:"code,omitempty"`    // S3's error code
+	Received  int64    `json:"bytes_received"`    // from the client
+	Sent      int64    `json:"bytes_sent"`        // to the client
+	Seconds   float64  `json:"seconds"`           // that the request took
 	Aborted   bool     `json:"aborted,omitempty"` // the response was cut off
 	Cause     string   `json:"cause,omitempty"`   // of a status from 500 on, or of an abort
 }

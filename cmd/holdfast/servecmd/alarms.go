@@ -14,13 +14,13 @@ import (
 
 // alarmMessage is sent on a route by serve, for a gateway's alarm and for its end.
 type alarmMessage struct {
-	ID       string           `json:"id"`
+	ID       string           `json:"id"`   // of this event
 	Kind     string           `json:"kind"` // such as gateway_full; with _recovered at its end
 	Who      string           `json:"who"`  // the machine
 	Open     bool             `json:"open"` // false at the end
 	Message  string           `json:"message"`
-	Time     cli.Time         `json:"time,omitzero"`
-	Severity concern.Severity `json:"severity"`
+	Time     cli.Time         `json:"time,omitzero"` // of the event
+	Severity concern.Severity `json:"severity"`      // how urgent it is
 	unattended.Origin
 }
 

@@ -25,9 +25,9 @@ const portableID = 128
 type derivedMessage struct {
 	Prefix string   `json:"prefix"` // as BUCKET/PREFIX/
 	ID     string   `json:"access_key_id"`
-	Secret string   `json:"secret_access_key"`
-	Allow  string   `json:"allow"` // the actions, with commas between them
-	End    cli.Time `json:"end,omitzero"`
+	Secret string   `json:"secret_access_key"` // the derived key's secret
+	Allow  string   `json:"allow"`             // the actions, with commas between them
+	End    cli.Time `json:"end,omitzero"`      // when the key expires
 }
 
 func (derivedMessage) MessageType() string { return "s3_key_derived" }

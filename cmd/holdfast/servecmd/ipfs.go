@@ -23,12 +23,12 @@ const ipfsListen = "127.0.0.1:9097"
 
 // finishedMessage is printed by serve when an IPFS pin is complete or has failed.
 type finishedMessage struct {
-	ID     string `json:"id"`
-	Root   string `json:"root"`
+	ID     string `json:"id"`            // the request ID of the pin
+	Root   string `json:"root"`          // the root's CID
 	Status string `json:"status"`        // pinned or failed
 	Why    string `json:"why,omitempty"` // it has failed
-	Blocks int64  `json:"blocks"`
-	Bytes  int64  `json:"bytes"`
+	Blocks int64  `json:"blocks"`        // below the root
+	Bytes  int64  `json:"bytes"`         // their size
 }
 
 func (finishedMessage) MessageType() string { return "ipfs_pin_finished" }

@@ -20,22 +20,22 @@ const day = 24 * 60 * 60 // seconds
 
 // servingMessage is printed by serve for each protocol when it listens.
 type servingMessage struct {
-	Protocol string `json:"protocol"` // such as s3
-	Vault    string `json:"vault"`    // its name on this machine
-	Endpoint string `json:"endpoint"` // the URL for clients
-	Listen   string `json:"listen"`
-	Admin    string `json:"admin"` // the URL of health and metrics
-	ReadOnly bool   `json:"read_only"`
+	Protocol string `json:"protocol"`  // such as s3
+	Vault    string `json:"vault"`     // its name on this machine
+	Endpoint string `json:"endpoint"`  // the URL for clients
+	Listen   string `json:"listen"`    // the address on which it listens
+	Admin    string `json:"admin"`     // the URL of health and metrics
+	ReadOnly bool   `json:"read_only"` // the gateway accepts no writes
 }
 
 func (servingMessage) MessageType() string { return "gateway_serving" }
 
 // stateMessage is printed by serve at the end of its start, and whenever its state changes.
 type stateMessage struct {
-	Ready    bool   `json:"ready"`
-	Writable bool   `json:"writable"`
-	Stale    bool   `json:"stale"` // reads may lack acknowledged writes
-	Why      string `json:"why,omitempty"`
+	Ready    bool   `json:"ready"`             // the gateway does what it was started for
+	Writable bool   `json:"writable"`          // it accepts writes
+	Stale    bool   `json:"stale"`             // reads may lack acknowledged writes
+	Why      string `json:"why,omitempty"`     // the reason for this state
 	Standby  bool   `json:"standby,omitempty"` // the other gateway of its pair writes
 }
 
@@ -149,7 +149,7 @@ func (t *teller) opened(f gateway.Facts) {
 			t.a.Warn("%s", f.Warning)
 		}
 		if f.Charter.Expiry == (ledger.Expiry{}) {
-			t.a.Warn("routine expiry is off, so deleted and overwritten data takes space until its deletion is approved; %v", charters.TurnOnExpiry(f.Charter))
+			t.a.Warn("automatic expiry is off, so deleted and overwritten data takes space until its deletion is approved; %v", charters.TurnOnExpiry(f.Charter))
 		}
 		if f.BacksUp {
 			t.a.Warn("this device also makes backups, and a restart of the gateway has to wait for one that runs; give the gateway a device of its own, in another %s: %v",

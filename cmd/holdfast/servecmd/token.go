@@ -24,8 +24,8 @@ const firstToken = "first"
 
 // tokenMessage is printed by ipfs token list for each token, and by ipfs token remove as "ipfs_token_removed".
 type tokenMessage struct {
-	Name string `json:"name"`
-	ID   string `json:"id"` // what the token begins with
+	Name string `json:"name"` // of the token
+	ID   string `json:"id"`   // what the token begins with
 
 	removed bool
 }
@@ -39,10 +39,10 @@ func (m tokenMessage) MessageType() string {
 
 // tokenAddedMessage is printed by ipfs token add, and by the first start or installation that serves IPFS.
 type tokenAddedMessage struct {
-	Name     string `json:"name"`
-	ID       string `json:"id"`
-	Token    string `json:"token"`
-	Endpoint string `json:"endpoint"`
+	Name     string `json:"name"`     // of the token
+	ID       string `json:"id"`       // what the token begins with
+	Token    string `json:"token"`    // the secret; it is shown only once
+	Endpoint string `json:"endpoint"` // the URL for IPFS clients
 }
 
 func (tokenAddedMessage) MessageType() string { return "ipfs_token_added" }

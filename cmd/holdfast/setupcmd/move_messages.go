@@ -49,8 +49,8 @@ func locksOf(l bucketcopy.Locks, weakened bool) messages.Locks {
 
 // moveLostMessage is printed by vault move for each item that cannot be carried.
 type moveLostMessage struct {
-	Kind    datakind.Kind `json:"kind"`
-	Name    string        `json:"name"`
+	Kind    datakind.Kind `json:"kind"` // of data
+	Name    string        `json:"name"` // of the item
 	Message string        `json:"message"`
 }
 

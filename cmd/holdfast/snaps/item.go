@@ -21,7 +21,7 @@ func TellItem(a *cli.App, path string, m ItemMessage) {
 // ItemMessage is printed by backup -vv and restore -vv for each file or folder.
 type ItemMessage struct {
 	Action string `json:"action"` // new, modified, unchanged, restored or deleted
-	Item   string `json:"item"`
+	Item   string `json:"item"`   // its path
 	cli.Path
 	DataSize *int64  `json:"data_size,omitempty"` // in a backup
 	Size     *int64  `json:"size,omitempty"`      // in a restore

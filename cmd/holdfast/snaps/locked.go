@@ -56,13 +56,13 @@ func TellVersions(a *cli.App, n buckettree.Versions) {
 // lockedMessage is printed by bucket locked, and by recover --offline --list --bucket, for each locked version.
 type lockedMessage struct {
 	Bucket    string       `json:"bucket"`
-	Key       string       `json:"key"`
+	Key       string       `json:"key"` // of the object
 	Version   string       `json:"version_id"`
-	State     locked.State `json:"state"` // current, hidden, unlocked or dropped
-	Size      int64        `json:"size"`
-	Modified  cli.Time     `json:"modified,omitzero"`
-	Mode      string       `json:"mode,omitempty"` // governance or compliance
-	Until     *cli.Time    `json:"retain_until,omitzero"`
+	State     locked.State `json:"state"`                 // current, hidden, unlocked or dropped
+	Size      int64        `json:"size"`                  // in bytes
+	Modified  cli.Time     `json:"modified,omitzero"`     // when the version was written
+	Mode      string       `json:"mode,omitempty"`        // governance or compliance
+	Until     *cli.Time    `json:"retain_until,omitzero"` // the end of its lock
 	LegalHold bool         `json:"legal_hold"`
 	Hold      string       `json:"hold,omitempty"` // the first commit that keeps it; absent until the gateway's next upkeep
 }

@@ -13,10 +13,10 @@ import (
 
 // Message is printed by snapshots for each snapshot. Other messages about a snapshot have its fields too.
 type Message struct {
-	ID      string   `json:"id"`
+	ID      string   `json:"id"` // of the snapshot
 	ShortID string   `json:"short_id"`
-	Time    cli.Time `json:"time,omitzero"` // the time that the snapshot stands for
-	Device  string   `json:"device"`
+	Time    cli.Time `json:"time,omitzero"`    // the time that the snapshot stands for
+	Device  string   `json:"device"`           // the name of the device that made it
 	Lane    string   `json:"lane"`             // the device's key
 	Height  int64    `json:"height"`           // the snapshot's place among the entries of its lane
 	Closed  string   `json:"closed,omitempty"` // why this machine cannot open the snapshot
@@ -28,7 +28,7 @@ func (Message) MessageType() string { return "snapshot" }
 
 // Element is a snapshot inside of one of restic's documents, where it has its message_type but no v.
 type Element struct {
-	Type string `json:"message_type"`
+	Type string `json:"message_type"` // always snapshot
 	Message
 }
 
@@ -38,29 +38,29 @@ func ElementOf(s catalog.Snapshot) Element { return Element{Message{}.MessageTyp
 // Opened has the fields of a snapshot that this machine can open.
 type Opened struct {
 	Hostname       string   `json:"hostname"`
-	Username       string   `json:"username"`
-	Paths          []string `json:"paths"`
-	PathsBase64    []string `json:"paths_b64,omitempty"` // if a path is not UTF-8
-	Emptied        []string `json:"emptied"`             // sources that had files before and have none now
-	EmptiedBase64  []string `json:"emptied_b64,omitempty"`
-	Excludes       []string `json:"excludes,omitempty"`
-	ExcludesBase64 []string `json:"excludes_b64,omitempty"`
+	Username       string   `json:"username"`               // of the user who made the backup
+	Paths          []string `json:"paths"`                  // that were backed up
+	PathsBase64    []string `json:"paths_b64,omitempty"`    // if a path is not UTF-8
+	Emptied        []string `json:"emptied"`                // sources that had files before and have none now
+	EmptiedBase64  []string `json:"emptied_b64,omitempty"`  // the same in base64, if one is not UTF-8
+	Excludes       []string `json:"excludes,omitempty"`     // the patterns that the backup left out
+	ExcludesBase64 []string `json:"excludes_b64,omitempty"` // the same in base64, if one is not UTF-8
 	Tags           []string `json:"tags"`
-	Started        cli.Time `json:"started,omitzero"`
-	Partial        bool     `json:"partial"` // the snapshot is a checkpoint of an unfinished backup
-	Unread         int64    `json:"unread"`  // entries that could not be read completely
-	ProgramVersion string   `json:"program_version"`
-	TotalFiles     int64    `json:"total_files"`
-	TotalBytes     int64    `json:"total_bytes"`
-	DataAdded      int64    `json:"data_added"`
-	Tree           string   `json:"tree"`
+	Started        cli.Time `json:"started,omitzero"`   // when the backup began
+	Partial        bool     `json:"partial"`            // the snapshot is a checkpoint of an unfinished backup
+	Unread         int64    `json:"unread"`             // entries that could not be read completely
+	ProgramVersion string   `json:"program_version"`    // of the program that made it
+	TotalFiles     int64    `json:"total_files"`        // in the snapshot
+	TotalBytes     int64    `json:"total_bytes"`        // their size
+	DataAdded      int64    `json:"data_added"`         // bytes that were not stored before
+	Tree           string   `json:"tree"`               // the ID of its top folder, in hexadecimal
 	Parent         string   `json:"parent,omitempty"`   // the previous snapshot of the same source
 	Original       string   `json:"original,omitempty"` // the snapshot that this one was first made of
 	Object         string   `json:"object,omitempty"`   // the CID of what put has stored
-	Objects        []string `json:"objects,omitempty"`
-	Carried        *Carried `json:"carried,omitempty"`
-	Summary        Summary  `json:"summary"`
-	Flaws          []Flaw   `json:"flaws,omitempty"` // what is known against it; only listings know of losses
+	Objects        []string `json:"objects,omitempty"`  // the CIDs, if put has stored several objects
+	Carried        *Carried `json:"carried,omitempty"`  // if it was made of another snapshot
+	Summary        Summary  `json:"summary"`            // what it records of its backup
+	Flaws          []Flaw   `json:"flaws,omitempty"`    // what is known against it; only listings know of losses
 }
 
 // Flaw is one thing that is known against a snapshot.
@@ -71,31 +71,31 @@ type Flaw struct {
 
 // Carried says where a copied, imported, rewritten or compacted snapshot comes from.
 type Carried struct {
-	Why       snapshot.Reason `json:"why"`
-	From      string          `json:"from"`
-	Original  string          `json:"original"`
-	Certified cli.Time        `json:"certified,omitzero"`
+	Why       snapshot.Reason `json:"why"`                // how it was made
+	From      string          `json:"from"`               // the ID of the snapshot that it was made of
+	Original  string          `json:"original"`           // the ID of the first snapshot in that chain
+	Certified cli.Time        `json:"certified,omitzero"` // when the members recorded this one
 }
 
 // Summary is what a snapshot records of its backup, under restic's names.
 type Summary struct {
-	BackupStart         cli.Time `json:"backup_start,omitzero"`
-	BackupEnd           cli.Time `json:"backup_end,omitzero"`
-	DataAdded           int64    `json:"data_added"`
-	DataAddedPacked     int64    `json:"data_added_packed"`
-	TotalFilesProcessed int64    `json:"total_files_processed"`
-	TotalBytesProcessed int64    `json:"total_bytes_processed"`
+	BackupStart         cli.Time `json:"backup_start,omitzero"` // when the backup began
+	BackupEnd           cli.Time `json:"backup_end,omitzero"`   // when it ended
+	DataAdded           int64    `json:"data_added"`            // bytes that were not stored before
+	DataAddedPacked     int64    `json:"data_added_packed"`     // the same after compression
+	TotalFilesProcessed int64    `json:"total_files_processed"` // files in the sources, changed or not
+	TotalBytesProcessed int64    `json:"total_bytes_processed"` // their size
 	*Changes
 }
 
 // Changes counts what differs from the previous snapshot, under restic's names.
 type Changes struct {
-	FilesNew        int64 `json:"files_new"`
-	FilesChanged    int64 `json:"files_changed"`
-	FilesUnmodified int64 `json:"files_unmodified"`
-	DirsNew         int64 `json:"dirs_new"`
-	DirsChanged     int64 `json:"dirs_changed"`
-	DirsUnmodified  int64 `json:"dirs_unmodified"`
+	FilesNew        int64 `json:"files_new"`        // that the previous snapshot lacks
+	FilesChanged    int64 `json:"files_changed"`    // that differ from the previous snapshot
+	FilesUnmodified int64 `json:"files_unmodified"` // that are as in the previous snapshot
+	DirsNew         int64 `json:"dirs_new"`         // folders that the previous snapshot lacks
+	DirsChanged     int64 `json:"dirs_changed"`     // folders that differ from it
+	DirsUnmodified  int64 `json:"dirs_unmodified"`  // folders that are as in it
 }
 
 // ChangesOf returns nil if the changes are not known.

@@ -23,7 +23,7 @@ const mostDamageLines = 100
 
 // damageMessage is printed by check for each item that cannot be read whole; with --compat restic on standard error.
 type damageMessage struct {
-	Kind datakind.Kind `json:"kind"`
+	Kind datakind.Kind `json:"kind"` // of data
 	cli.Path
 	Snapshot  string `json:"snapshot_id,omitempty"` // the newest in which the path is damaged
 	Snapshots int    `json:"snapshots,omitempty"`   // how many those are
@@ -54,7 +54,7 @@ func printDamage(a *cli.App, h check.Health, inCopy bool) {
 		a.Printf("and %d more; to list them: %v\n", more, remedy.Command{"check", "--json"})
 	}
 	if slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Kind == datakind.IPFSRoots && isLost(d) }) {
-		a.Say("to mend a lost IPFS root from another copy: %v", remedy.Command{"import", "car", "FILE", "--repair"})
+		a.Say("to repair a lost IPFS root from another copy: %v", remedy.Command{"import", "car", "FILE", "--repair"})
 	}
 }
 

@@ -15,9 +15,9 @@ import (
 
 // copyJSON is an off-site copy, as this machine last saw it.
 type copyJSON struct {
-	Address     string    `json:"address"`
-	Survives    bool      `json:"survives"` // the loss of this machine
-	Text        string    `json:"text"`
+	Address     string    `json:"address"`               // of the copy
+	Survives    bool      `json:"survives"`              // the loss of this machine
+	Text        string    `json:"text"`                  // its state in words
 	Complete    *cli.Time `json:"complete,omitzero"`     // it has every commit up to then
 	LockedUntil *cli.Time `json:"locked_until,omitzero"` // root on this machine cannot destroy it before then
 	Uncommitted bool      `json:"uncommitted"`           // it lacks writes to buckets from before complete, which were in no commit

@@ -16,22 +16,22 @@ import (
 
 // placesJSON is the margin of a vault with a store of its own. Every other operator is one machine with one disk.
 type placesJSON struct {
-	Cover             status.Cover `json:"cover"` // no_disk, either_disk, any_disk, two_disks, no_machine or machines
-	Text              string       `json:"text"`
-	Here              bool         `json:"here"`  // the store is on this machine
-	Disks             []diskJSON   `json:"disks"` // of the store
-	Machines          int          `json:"machines"`
-	DisksMayBeLost    int          `json:"disks_may_be_lost"` // counted up to 2
-	MachinesMayBeLost int          `json:"machines_may_be_lost"`
-	NeedsMachine      bool         `json:"needs_machine"` // data would be lost with the store's machine
+	Cover             status.Cover `json:"cover"`                // no_disk, either_disk, any_disk, two_disks, no_machine or machines
+	Text              string       `json:"text"`                 // the same in words
+	Here              bool         `json:"here"`                 // the store is on this machine
+	Disks             []diskJSON   `json:"disks"`                // of the store
+	Machines          int          `json:"machines"`             // that hold shards
+	DisksMayBeLost    int          `json:"disks_may_be_lost"`    // counted up to 2
+	MachinesMayBeLost int          `json:"machines_may_be_lost"` // whichever they are, before data is lost
+	NeedsMachine      bool         `json:"needs_machine"`        // data would be lost with the store's machine
 
 	Unsure []string `json:"unsure,omitempty"` // folders that count as one disk with others, because their devices are unknown
 }
 
 type diskJSON struct {
-	Number  int      `json:"number"`
+	Number  int      `json:"number"`  // of the disk
 	Folders []string `json:"folders"` // empty on another machine
-	Seats   []string `json:"seats"`
+	Seats   []string `json:"seats"`   // the names of the store's nodes on it
 }
 
 func placesOf(st status.Status) *placesJSON {

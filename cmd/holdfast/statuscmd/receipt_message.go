@@ -12,49 +12,49 @@ import (
 type receiptMessage struct {
 	Vault      string                  `json:"vault"`
 	Network    string                  `json:"network"`
-	Charter    string                  `json:"charter"`
+	Charter    string                  `json:"charter"` // the CID of the charter in force at that time
 	SnapshotID string                  `json:"snapshot_id"`
 	Entry      string                  `json:"entry"`         // the snapshot's ID as a CID
 	Lane       string                  `json:"lane"`          // the key of the device that made it
 	Height     int64                   `json:"height"`        // its number among that device's entries
 	Time       cli.Time                `json:"time,omitzero"` // the median of the voters' clocks
-	Partial    bool                    `json:"partial"`
-	Members    int                     `json:"members"`
+	Partial    bool                    `json:"partial"`       // the snapshot is a checkpoint
+	Members    int                     `json:"members"`       // of that charter
 	Quorum     int                     `json:"quorum"`
-	Voters     []receiptVoter          `json:"voters"`
-	Segments   int                     `json:"segments"`
-	Bytes      int64                   `json:"bytes"`
-	Whole      bool                    `json:"whole"` // false if only the data that the snapshot added is covered
-	Holders    []receiptHolder         `json:"holders"`
-	Operators  int                     `json:"operators_may_be_lost"`
-	Checkpoint *receiptCheckpoint      `json:"checkpoint,omitempty"` // with --checkpoint
-	Root       *gateways.RootStatement `json:"ipfs,omitempty"`       // in the receipt of an IPFS root
+	Voters     []receiptVoter          `json:"voters"`                // the members that have certified the snapshot
+	Segments   int                     `json:"segments"`              // that the receipt covers
+	Bytes      int64                   `json:"bytes"`                 // their size
+	Whole      bool                    `json:"whole"`                 // false if only the data that the snapshot added is covered
+	Holders    []receiptHolder         `json:"holders"`               // the nodes that have signed for shards
+	Operators  int                     `json:"operators_may_be_lost"` // of the holders' operators, before data is lost
+	Checkpoint *receiptCheckpoint      `json:"checkpoint,omitempty"`  // with --checkpoint
+	Root       *gateways.RootStatement `json:"ipfs,omitempty"`        // in the receipt of an IPFS root
 }
 
 func (receiptMessage) MessageType() string { return "receipt" }
 
 type receiptVoter struct {
-	Name     string   `json:"name"`
-	Operator string   `json:"operator"`
-	Clock    cli.Time `json:"clock,omitzero"`
+	Name     string   `json:"name"`           // of its operator
+	Operator string   `json:"operator"`       // its operator's key
+	Clock    cli.Time `json:"clock,omitzero"` // its time at the vote
 }
 
 type receiptHolder struct {
-	Name     string   `json:"name"`
-	Operator string   `json:"operator"`
-	Node     string   `json:"node"`
+	Name     string   `json:"name"`     // of its operator
+	Operator string   `json:"operator"` // its operator's key
+	Node     string   `json:"node"`     // its key
 	Zone     string   `json:"zone"`
-	Shards   int      `json:"shards"`
-	Bytes    int64    `json:"bytes"`
-	First    cli.Time `json:"first,omitzero"`
-	Last     cli.Time `json:"last,omitzero"`
+	Shards   int      `json:"shards"`         // that it has signed for
+	Bytes    int64    `json:"bytes"`          // their size
+	First    cli.Time `json:"first,omitzero"` // the time of its first signature
+	Last     cli.Time `json:"last,omitzero"`  // the time of its last signature
 	Until    cli.Time `json:"until,omitzero"` // it has promised to keep them at least until then
 }
 
 type receiptCheckpoint struct {
-	Size      int64    `json:"size"` // number of entries
-	Root      string   `json:"root"`
-	Cosigners []string `json:"cosigners"`
+	Size      int64    `json:"size"`      // number of entries
+	Root      string   `json:"root"`      // the hash of those entries
+	Cosigners []string `json:"cosigners"` // the members that have signed the checkpoint
 }
 
 func receiptMessageOf(s ledger.Shown, head *witness.Checkpoint) receiptMessage {

@@ -20,10 +20,10 @@ type reachJSON struct {
 }
 
 type relayedJSON struct {
-	Node     string   `json:"node"`
-	Operator string   `json:"operator"`
-	Through  []string `json:"through"` // the operators of its proved relays; none if it is out of reach
-	Spare    []string `json:"spare"`   // the operators of other nodes that offer to relay
+	Node     string   `json:"node"`     // its key
+	Operator string   `json:"operator"` // its operator's name
+	Through  []string `json:"through"`  // the operators of its proved relays; none if it is out of reach
+	Spare    []string `json:"spare"`    // the operators of other nodes that offer to relay
 }
 
 // reachOf returns nil if no node depends on a relay.

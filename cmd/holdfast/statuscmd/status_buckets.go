@@ -33,14 +33,14 @@ func bucketSummary(b *bucketview.State) string {
 }
 
 type bucketState struct {
-	Writer      string           `json:"writer"` // the device that made the newest commit
-	Commit      string           `json:"commit"`
-	Time        cli.Time         `json:"time,omitzero"` // of that commit
-	Checked     bool             `json:"checked"`       // the nodes were asked for later writes; else the following say nothing
-	Running     bool             `json:"running"`       // nodes have heard the writer in the last ten seconds
-	Uncommitted int64            `json:"uncommitted_bytes"`
-	Since       *cli.Time        `json:"uncommitted_since,omitzero"`
-	Alarm       bucketview.Alarm `json:"alarm,omitempty"` // unusable, unchecked, thin or old
+	Writer      string           `json:"writer"`                     // the device that made the newest commit
+	Commit      string           `json:"commit"`                     // the ID of the newest commit
+	Time        cli.Time         `json:"time,omitzero"`              // of that commit
+	Checked     bool             `json:"checked"`                    // the nodes were asked for later writes; else the following say nothing
+	Running     bool             `json:"running"`                    // nodes have heard the writer in the last ten seconds
+	Uncommitted int64            `json:"uncommitted_bytes"`          // written since that commit
+	Since       *cli.Time        `json:"uncommitted_since,omitzero"` // since when writes have waited for a commit
+	Alarm       bucketview.Alarm `json:"alarm,omitempty"`            // unusable, unchecked, thin or old
 }
 
 func bucketStateOf(b *bucketview.State) *bucketState {

@@ -25,26 +25,26 @@ import (
 
 // statusMessage is printed by status.
 type statusMessage struct {
-	Name  string `json:"name"`
+	Name  string `json:"name"` // of the vault on this machine
 	Vault string `json:"vault"`
 	proofFields
 	margin.Report
-	Concerns       []concern.Concern `json:"concerns"` // all that needs a person, the most severe first, and the notes
-	Answers        int               `json:"answers"`  // members that have answered
-	Members        int               `json:"members"`
+	Concerns       []concern.Concern `json:"concerns"`             // all that needs a person, the most severe first, and the notes
+	Answers        int               `json:"answers"`              // members that have answered
+	Members        int               `json:"members"`              // of the vault
 	Silent         []string          `json:"silent"`               // members that have not
 	Refused        denial.List       `json:"refused,omitempty"`    // members that answer and refuse
 	Unproved       []string          `json:"unproved"`             // members that claim entries which they do not provide
 	ClockOffset    float64           `json:"clock_offset_seconds"` // between this machine and the members
-	Devices        int               `json:"devices"`
-	Guardians      int               `json:"guardians"`
+	Devices        int               `json:"devices"`              // that the vault knows
+	Guardians      int               `json:"guardians"`            // of the vault
 	Threshold      int64             `json:"threshold"`
-	GuardiansHeard []guardianHeard   `json:"guardians_heard"`
+	GuardiansHeard []guardianHeard   `json:"guardians_heard"` // when each has last acted
 	*guarding.Shares
 	guarding.Told
-	Requests   []deleting.CaseMessage `json:"requests"` // that are open
-	Sources    []sourceState          `json:"sources"`
-	Drills     []drillState           `json:"drills"`
+	Requests   []deleting.CaseMessage `json:"requests"`            // that are open
+	Sources    []sourceState          `json:"sources"`             // each set of backed-up paths
+	Drills     []drillState           `json:"drills"`              // the last report of each kind of drill
 	DrillAlarm bool                   `json:"drill_alarm"`         // a drill has failed or is overdue
 	Jobs       []announce.JobMessage  `json:"jobs"`                // of this machine
 	Ends       []cli.End              `json:"ends"`                // certificates, allowances and grants that have expired, or will soon
@@ -54,7 +54,7 @@ type statusMessage struct {
 	Offsite    []copyJSON             `json:"offsite,omitempty"`   // the copies, the best first
 	Space      []space.DiskJSON       `json:"space,omitempty"`     // of this machine's store
 	LongPast   *longPastState         `json:"long_past,omitempty"` // if it is on, and this device may read
-	Kinds      datakind.Report        `json:"kinds"`
+	Kinds      datakind.Report        `json:"kinds"`               // what the verdict covers of each kind of data
 
 	RecoverableFrom []string `json:"recoverable_from,omitempty"` // the off-site copies that have, or may have, data that the nodes have lost
 }
@@ -88,19 +88,19 @@ func (v statusView) concernsFor(a *cli.App) []concern.Concern {
 }
 
 type guardianHeard struct {
-	Name string    `json:"name"`
+	Name string    `json:"name"`          // of the guardian
 	Time *cli.Time `json:"time,omitzero"` // of the guardian's last approval or veto
 }
 
 type sourceState struct {
-	Device     string    `json:"device"`
-	Host       string    `json:"host"`
-	Paths      []string  `json:"paths"`
-	LastBackup cli.Time  `json:"last_backup,omitzero"`
+	Device     string    `json:"device"`               // its name
+	Host       string    `json:"host"`                 // the name of the machine
+	Paths      []string  `json:"paths"`                // that are backed up
+	LastBackup cli.Time  `json:"last_backup,omitzero"` // the time of its newest snapshot
 	SnapshotID string    `json:"snapshot_id"`
-	Overdue    bool      `json:"overdue"`
-	Every      float64   `json:"every,omitempty"` // its usual interval, in seconds
-	Due        *cli.Time `json:"due,omitzero"`
+	Overdue    bool      `json:"overdue"`            // the next backup is late
+	Every      float64   `json:"every,omitempty"`    // its usual interval, in seconds
+	Due        *cli.Time `json:"due,omitzero"`       // when the next backup is expected
 	Empty      bool      `json:"empty"`              // it held files earlier, and was empty at its last backup
 	LastFull   *cli.Time `json:"last_full,omitzero"` // of its last snapshot that was not empty
 }
@@ -117,23 +117,23 @@ func sourceStateOf(src catalog.Source, now time.Time) sourceState {
 }
 
 type drillState struct {
-	Device      string             `json:"device"`
-	Key         string             `json:"key"`
-	Result      ledger.DrillResult `json:"result"`
-	Failed      bool               `json:"failed"`
-	Overdue     bool               `json:"overdue"`
-	Time        cli.Time           `json:"time,omitzero"`
-	Seconds     int64              `json:"seconds"` // that it took
-	Entered     bool               `json:"entered"` // the report is in the ledger
-	All         bool               `json:"all"`     // it restores all files, not a sample
-	Sample      int64              `json:"sample"`  // number of files
-	AllSources  bool               `json:"all_sources"`
-	Scratch     bool               `json:"scratch"`
-	Exec        bool               `json:"exec"`
-	AsGuardians bool               `json:"as_guardians"`
+	Device      string             `json:"device"`                     // the name of the device that ran it
+	Key         string             `json:"key"`                        // of that device
+	Result      ledger.DrillResult `json:"result"`                     // of the drill
+	Failed      bool               `json:"failed"`                     // the result is a failure
+	Overdue     bool               `json:"overdue"`                    // the next drill is late
+	Time        cli.Time           `json:"time,omitzero"`              // of the drill
+	Seconds     int64              `json:"seconds"`                    // that it took
+	Entered     bool               `json:"entered"`                    // the report is in the ledger
+	All         bool               `json:"all"`                        // it restores all files, not a sample
+	Sample      int64              `json:"sample"`                     // number of files
+	AllSources  bool               `json:"all_sources"`                // it chooses from all sources
+	Scratch     bool               `json:"scratch"`                    // it writes the files to a folder
+	Exec        bool               `json:"exec"`                       // a command checks that folder
+	AsGuardians bool               `json:"as_guardians"`               // the key comes from guardians' shares
 	Estimate    int64              `json:"estimate_seconds,omitempty"` // for a full restore
 	Every       int64              `json:"every_seconds,omitempty"`    // if it is scheduled
-	Due         *cli.Time          `json:"due,omitzero"`
+	Due         *cli.Time          `json:"due,omitzero"`               // when the next drill is expected
 }
 
 func drillStateOf(e drillbook.Entry, now time.Time) drillState {

@@ -110,17 +110,17 @@ type whatifMessage struct {
 	Survives bool     `json:"survives"` // no data would be lost or out of reach, and all data could be judged
 	verdictFields
 	marginFields
-	Left          int64           `json:"left"` // shards
-	SegmentsLost  int             `json:"segments_lost"`
-	BytesLost     int64           `json:"bytes_lost"`
-	Lost          []string        `json:"lost"` // the first of the lost segments
-	Snapshots     int             `json:"snapshots"`
-	SnapshotsLost int             `json:"snapshots_lost"`
+	Left          int64           `json:"left"`                   // shards
+	SegmentsLost  int             `json:"segments_lost"`          // that could not be rebuilt
+	BytesLost     int64           `json:"bytes_lost"`             // their size
+	Lost          []string        `json:"lost"`                   // the first of the lost segments
+	Snapshots     int             `json:"snapshots"`              // in the vault
+	SnapshotsLost int             `json:"snapshots_lost"`         // that would lack data
 	Broken        []string        `json:"broken"`                 // the IDs of the lost snapshots
 	BucketsLost   bool            `json:"buckets_lost,omitempty"` // objects that the buckets have now would be lost
 	HoldsLost     int             `json:"holds_lost,omitempty"`   // holds of locked versions that would lose data
 	Offsite       []copyJSON      `json:"offsite,omitempty"`      // only survives counts these; the other fields are about the nodes
-	Kinds         datakind.Report `json:"kinds"`
+	Kinds         datakind.Report `json:"kinds"`                  // what is judged of each kind of data
 }
 
 func (whatifMessage) MessageType() string { return "whatif" }

@@ -14,22 +14,22 @@ import (
 
 // folderMessage is printed by store list for each folder, and at the end of store add and store replace.
 type folderMessage struct {
-	Path      string             `json:"path"`
-	Disk      int                `json:"disk"` // folders on one device have the same number
-	Present   bool               `json:"present"`
-	Condition ownstore.Condition `json:"condition"` // present, absent, hung or unwritable
-	Free      int64              `json:"free_bytes"`
-	Seats     []seatJSON         `json:"seats"`
+	Path      string             `json:"path"`                // of the folder
+	Disk      int                `json:"disk"`                // folders on one device have the same number
+	Present   bool               `json:"present"`             // the folder is there
+	Condition ownstore.Condition `json:"condition"`           // present, absent, hung or unwritable
+	Free      int64              `json:"free_bytes"`          // on its disk
+	Seats     []seatJSON         `json:"seats"`               // the store's nodes in it
 	VolumeOf  string             `json:"volume_of,omitempty"` // the seat to which the folder adds space
 }
 
 func (folderMessage) MessageType() string { return "store_folder" }
 
 type seatJSON struct {
-	Name    string `json:"name"`
-	Dir     string `json:"dir"` // for --dir of holdfast node
-	Port    int    `json:"port"`
-	Running bool   `json:"running"`
+	Name    string `json:"name"`    // of the seat
+	Dir     string `json:"dir"`     // for --dir of holdfast node
+	Port    int    `json:"port"`    // on which it listens
+	Running bool   `json:"running"` // it runs now
 }
 
 func listCommand(a *cli.App) *cobra.Command {

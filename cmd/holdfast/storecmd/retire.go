@@ -25,7 +25,7 @@ import (
 
 // retiredMessage is printed by store retire when the seat's space is free.
 type retiredMessage struct {
-	Seat string `json:"seat"`
+	Seat string `json:"seat"` // its name
 }
 
 func (retiredMessage) MessageType() string { return "seat_retired" }

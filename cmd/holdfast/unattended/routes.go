@@ -24,26 +24,15 @@ const EnvConfig = jobs.EnvConfig
 
 // RouteFlags adds the flags that have the names of the keys of [notify].
 func RouteFlags(c *cobra.Command, t *notify.Config) {
-	for _, s := range t.Settings() {
-		switch {
-		case s.Route == "":
-		case s.Form == notify.FormAddresses:
-			c.Flags().StringSliceVar(&t.Mail, s.Key, nil, s.Usage)
-		default:
-			c.Flags().StringVar(s.Text, s.Key, s.Default, s.Usage)
-		}
-	}
-}
-
-// RouteArgs is the reverse of RouteFlags, for a command that starts in another folder.
-func RouteArgs(t notify.Config) (args []string) {
-	t = t.WithoutUnused().In(cli.Absolute(".")) // each run would warn of unused flags
-	for _, s := range t.Settings() {
-		for _, value := range t.Values(s) {
-			args = append(args, "--"+s.Key, value)
-		}
-	}
-	return args
+	f := c.Flags()
+	f.StringVar(&t.Exec, "exec", "", "shell command to run for each event")
+	f.StringVar(&t.Webhook, "webhook", "", "URL of a chat service's webhook, or any other to which each event is sent as JSON")
+	f.StringVar(&t.SecretFile, "webhook-secret-file", "", "file with the signing secret of a DingTalk or Feishu robot")
+	f.StringSliceVar(&t.Mail, "mail", nil, "mail address to notify; can be repeated")
+	f.StringVar(&t.SMTP, "smtp", notify.DefaultSMTP, "mail server as HOST:PORT; TLS on port 465, elsewhere STARTTLS if offered")
+	f.StringVar(&t.MailFrom, "mail-from", "", "sender address (default: --smtp-user if that is an address, or holdfast@ this machine)")
+	f.StringVar(&t.SMTPUser, "smtp-user", "", "user name for the mail server; needs --smtp-password-file")
+	f.StringVar(&t.PasswordFile, "smtp-password-file", "", "file with the password for the mail server")
 }
 
 // ShellFor runs the commands of a file's [notify] tables; without a file, in the current folder.
@@ -99,12 +88,12 @@ func (o Origin) Wrap(kind string, open bool, text string, line cli.Message) noti
 
 // EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds test, job_test and route_changed.
 type EventMessage struct {
-	ID      string   `json:"id"`
-	Kind    string   `json:"kind"`
-	Who     string   `json:"who"`
-	Open    bool     `json:"open"`
+	ID      string   `json:"id"`   // of this event
+	Kind    string   `json:"kind"` // test, job_test or route_changed
+	Who     string   `json:"who"`  // the machine
+	Open    bool     `json:"open"` // the event still needs a person
 	Message string   `json:"message"`
-	Time    cli.Time `json:"time,omitzero"`
+	Time    cli.Time `json:"time,omitzero"` // of the event
 	Job     string   `json:"job,omitempty"`
 	Origin
 }

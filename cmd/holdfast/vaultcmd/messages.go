@@ -11,12 +11,12 @@ import (
 type createdMessage struct {
 	ID        string   `json:"id"` // the same as vault
 	Vault     string   `json:"vault"`
-	Name      string   `json:"name"`
+	Name      string   `json:"name"` // of the vault on this machine
 	Network   string   `json:"network"`
 	Version   int64    `json:"charter_version"`
-	Code      string   `json:"code"` // erasure code K/N
-	Members   int      `json:"members"`
-	Guardians int      `json:"guardians"`
+	Code      string   `json:"code"`      // erasure code K/N
+	Members   int      `json:"members"`   // of the vault
+	Guardians int      `json:"guardians"` // of the vault
 	Threshold int      `json:"threshold"`
 	Law       []string `json:"law"`    // where one operator or zone would hold more of a segment than may be lost
 	Kit       string   `json:"kit"`    // the file of the recovery kit
@@ -33,7 +33,7 @@ func (createdMessage) MessageType() string { return "initialized" }
 // unusableMessage is printed by vault create and vault change, on standard error, if they fail and some
 // operators cannot be used.
 type unusableMessage struct {
-	Operators []messages.Unusable `json:"operators"`
+	Operators []messages.Unusable `json:"operators"` // that cannot be used
 }
 
 func (unusableMessage) MessageType() string { return "unusable_operators" }
@@ -53,10 +53,10 @@ type paperFiles struct {
 
 // pointerMessage is printed by vault pointer.
 type pointerMessage struct {
-	Pointer   string   `json:"pointer"` // the line to publish
-	TXT       string   `json:"txt"`     // the same as the value of a TXT record
-	Addresses []string `json:"addresses"`
-	Time      cli.Time `json:"time,omitzero"`
+	Pointer   string   `json:"pointer"`       // the line to publish
+	TXT       string   `json:"txt"`           // the same as the value of a TXT record
+	Addresses []string `json:"addresses"`     // of the nodes that it names
+	Time      cli.Time `json:"time,omitzero"` // when the pointer was signed
 }
 
 func (pointerMessage) MessageType() string { return "pointer" }
@@ -64,8 +64,8 @@ func (pointerMessage) MessageType() string { return "pointer" }
 // joinRequestMessage is printed by vault join --request.
 type joinRequestMessage struct {
 	Device string `json:"device"` // this machine's key
-	Name   string `json:"name"`
-	File   string `json:"file"`
+	Name   string `json:"name"`   // that this machine asks for as a device
+	File   string `json:"file"`   // that holds the request
 }
 
 func (joinRequestMessage) MessageType() string { return "join_request" }

@@ -27,9 +27,9 @@ import (
 
 // pairMessage is printed by s3 pair export and s3 pair join.
 type pairMessage struct {
-	Name    string `json:"name"`   // of the vault on this machine
-	Device  string `json:"device"` // the key that the machines share
-	KeyFile string `json:"key_file"`
+	Name    string `json:"name"`     // of the vault on this machine
+	Device  string `json:"device"`   // the key that the machines share
+	KeyFile string `json:"key_file"` // that holds the access keys
 }
 
 func (pairMessage) MessageType() string { return "s3_pair" }

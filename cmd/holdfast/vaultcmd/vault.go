@@ -61,44 +61,44 @@ func vaultShow(a *cli.App) *cobra.Command {
 }
 
 type memberJSON struct {
-	Name     string `json:"name"`
-	Operator string `json:"operator"`
-	Node     string `json:"node"`
+	Name     string `json:"name"`     // of its operator
+	Operator string `json:"operator"` // its operator's key
+	Node     string `json:"node"`     // its key
 	Zone     string `json:"zone"`
 }
 
 // vaultMessage is printed by vault show.
 type vaultMessage struct {
-	Name      string       `json:"name"`
+	Name      string       `json:"name"` // of the vault on this machine
 	Vault     string       `json:"vault"`
 	Network   string       `json:"network"`
 	Code      string       `json:"code"` // erasure code K/N of new data
 	Quorum    int          `json:"quorum"`
-	Members   []memberJSON `json:"members"`
-	Admitted  int          `json:"admitted"` // number of operators that the charter admits
-	Retention int64        `json:"retention_seconds"`
-	Cooling   int64        `json:"cooling_seconds"`
-	Trash     int64        `json:"trash_seconds"`
+	Members   []memberJSON `json:"members"`           // the nodes that vote
+	Admitted  int          `json:"admitted"`          // number of operators that the charter admits
+	Retention int64        `json:"retention_seconds"` // the age before which no snapshot can be deleted
+	Cooling   int64        `json:"cooling_seconds"`   // for which a request waits, and can be vetoed
+	Trash     int64        `json:"trash_seconds"`     // for which a deletion can be undone
 
-	ExpiryAfter int64 `json:"expiry_after_seconds,omitempty"`
-	ExpiryNewer int64 `json:"expiry_newer,omitempty"`
+	ExpiryAfter int64 `json:"expiry_after_seconds,omitempty"` // the age for automatic expiry; 0 if that is off
+	ExpiryNewer int64 `json:"expiry_newer,omitempty"`         // newer snapshots that automatic expiry needs
 
 	Version        int64 `json:"charter_version"`
-	StrictHolds    int64 `json:"strict_holds_seconds"`
-	GuardedMembers bool  `json:"guarded_membership"`
+	StrictHolds    int64 `json:"strict_holds_seconds"` // the longest strict hold; 0 if none is allowed
+	GuardedMembers bool  `json:"guarded_membership"`   // guardians must approve each new operator
 
-	LongPast longpast.Rule `json:"long_past"`
+	LongPast longpast.Rule `json:"long_past"` // how many monthly and yearly snapshots are held
 
 	AbsentAfter int64        `json:"absent_after_seconds"` // after which the operators replace an absent member; 0 if the vault does not follow them
 	Candidates  []memberJSON `json:"candidates,omitempty"` // servers that the operators have admitted, and that have no vote
 	Declined    []string     `json:"declined,omitempty"`   // operators that the members may not bring in
 
-	Guardians int          `json:"guardians"`
+	Guardians int          `json:"guardians"` // how many there are
 	Threshold int64        `json:"threshold,omitempty"`
-	People    []personJSON `json:"guardian_list,omitempty"`
-	Device    string       `json:"device"` // this machine's key
-	Rights    string       `json:"rights"` // of this machine
-	Created   cli.Time     `json:"created,omitzero"`
+	People    []personJSON `json:"guardian_list,omitempty"` // their names and keys
+	Device    string       `json:"device"`                  // this machine's key
+	Rights    string       `json:"rights"`                  // of this machine
+	Created   cli.Time     `json:"created,omitzero"`        // when the vault was made
 	Charter   int64        `json:"charter"`                 // the number of the newest one that is known here
 	Others    []string     `json:"admitted_list,omitempty"` // other operators that may hold shards
 }
@@ -114,8 +114,8 @@ type listedMessage struct {
 func (listedMessage) MessageType() string { return "vault" }
 
 type personJSON struct {
-	Name string `json:"name"`
-	Key  string `json:"key"`
+	Name string `json:"name"` // of the guardian or operator
+	Key  string `json:"key"`  // the public key
 }
 
 func vaultMessageOf(s *vault.Session) vaultMessage {
@@ -161,7 +161,7 @@ func printVault(a *cli.App, s *vault.Session) {
 	}
 	a.Printf("retention %s   cooling-off %s   trash %s\n", span(v.Retention), span(v.Cooling), span(v.Trash))
 	if v.ExpiryAfter > 0 {
-		a.Printf("routine expiry after %s, with %s\n", span(v.ExpiryAfter), prose.Plural(int(v.ExpiryNewer), "newer snapshot"))
+		a.Printf("automatic expiry after %s, with %s\n", span(v.ExpiryAfter), prose.Plural(int(v.ExpiryNewer), "newer snapshot"))
 	}
 	if skips := situation.SkippedWaits(s.Replica.Charter()); skips != "" {
 		a.PrintSentence(skips)

@@ -8,7 +8,7 @@ import (
 
 // GrantFields is embedded in each message about a device.
 type GrantFields struct {
-	Name   string        `json:"name"`
+	Name   string        `json:"name"`   // of the device
 	Device string        `json:"device"` // its key
 	Rights ledger.Rights `json:"rights"` // append, read, gateway or full
 }
@@ -18,8 +18,8 @@ func GrantFieldsOf(g ledger.Grant) GrantFields {
 }
 
 type GrantLimits struct {
-	Quota   int64     `json:"quota_per_node"` // in bytes; 0 for no limit
-	Expires *cli.Time `json:"expires,omitzero"`
+	Quota   int64     `json:"quota_per_node"`   // in bytes; 0 for no limit
+	Expires *cli.Time `json:"expires,omitzero"` // when its rights end
 }
 
 func GrantLimitsOf(g ledger.Grant) GrantLimits {
@@ -34,14 +34,14 @@ func GrantLimitsOf(g ledger.Grant) GrantLimits {
 type deviceMessage struct {
 	GrantFields
 	GrantLimits
-	Revoked   bool     `json:"revoked"`
+	Revoked   bool     `json:"revoked"`       // the device is revoked
 	Entries   int64    `json:"entries"`       // that it has added to the ledger
 	Last      cli.Time `json:"last,omitzero"` // of its newest entry
 	Used      int64    `json:"used"`          // bytes on all nodes
-	Nodes     int      `json:"nodes"`
-	Silent    int      `json:"silent"`    // nodes that did not answer
-	MayAdd    int64    `json:"may_add"`   // the most bytes that it could still store
-	Unbounded bool     `json:"unbounded"` // it has no quota
+	Nodes     int      `json:"nodes"`         // that were asked for its use of space
+	Silent    int      `json:"silent"`        // nodes that did not answer
+	MayAdd    int64    `json:"may_add"`       // the most bytes that it could still store
+	Unbounded bool     `json:"unbounded"`     // it has no quota
 }
 
 func (deviceMessage) MessageType() string { return "device" }

@@ -199,7 +199,7 @@ func drillShares(ctx context.Context, a *cli.App, p local.Profile, shares, boots
 // drillStatusMessage is printed by drill while it reads files.
 type drillStatusMessage struct {
 	messages.Status
-	FilesRestored int64 `json:"files_restored"`
+	FilesRestored int64 `json:"files_restored"` // so far
 }
 
 // MessageType implements cli.Message.

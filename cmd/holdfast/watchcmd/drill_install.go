@@ -18,7 +18,6 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
-	"holdfast/internal/unitkind"
 	"holdfast/ledger"
 	"holdfast/recovery/drill"
 	"holdfast/vault/drillbook"
@@ -36,7 +35,7 @@ const (
 )
 
 func drillTimer(d drill.Drill, user bool) (timer.Timer, error) {
-	t, err := unattended.Named(unitkind.Drill.Name(d.Profile.Vault.Hex()[:16]), user)
+	t, err := unattended.Named(unattended.DrillUnits+d.Profile.Vault.Hex()[:16], user)
 	t.Former = unattended.AddedByHand(t.Dir, "drill --quiet --vault", func(args []string) bool {
 		return len(args) > 1 && slices.Equal(args[:2], []string{d.Profile.Name, "--schedule"})
 	})
@@ -86,8 +85,8 @@ func drillInstall(a *cli.App) *cobra.Command {
 // drillInstallMessage is printed by drill install.
 type drillInstallMessage struct {
 	Unit    string  `json:"unit"`
-	Every   float64 `json:"every_seconds"`
-	Entered bool    `json:"entered"` // the schedule is in the ledger
+	Every   float64 `json:"every_seconds"` // the time between two drills
+	Entered bool    `json:"entered"`       // the schedule is in the ledger
 }
 
 func (drillInstallMessage) MessageType() string { return "drill_install" }
@@ -100,7 +99,7 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 	if err != nil {
 		return err
 	}
-	t.Every = drillTick
+	t.Every, t.What, t.When = drillTick, "Test that a holdfast vault can be restored", "Start a holdfast drill when it is due"
 	t.Args, t.Env = append(drillArgs(a, d, f), unattended.WaitArgs(min(with.Wait, drillTick/2))...), unattended.ShellEnv(true)
 	unattended.WarnUnkept(a, f.command)
 	if with.Dry {

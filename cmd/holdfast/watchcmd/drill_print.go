@@ -93,23 +93,23 @@ func hasObjects(out drill.Outcome) bool {
 
 // drillMessage is printed by drill at its end.
 type drillMessage struct {
-	Passed           bool               `json:"passed"`
-	Result           ledger.DrillResult `json:"result"`
-	Entered          bool               `json:"entered"` // the report is in the ledger
-	All              bool               `json:"all"`
-	Sample           int                `json:"sample"` // 0 for all files
-	AsGuardians      bool               `json:"as_guardians"`
-	Snapshots        []string           `json:"snapshots"`
-	Buckets          []string           `json:"buckets,omitempty"`
-	Kinds            datakind.Report    `json:"kinds,omitempty"` // what the files were chosen from
-	FilesRestored    int64              `json:"files_restored"`
-	BytesRestored    int64              `json:"bytes_restored"`
-	TotalFiles       int64              `json:"total_files"`
-	TotalBytes       int64              `json:"total_bytes"`
-	Failed           int64              `json:"failed"`
-	Failures         []drillFailure     `json:"failures"`          // may be fewer than failed
-	FailingOperators []string           `json:"failing_operators"` // that did not send their shards
-	Seconds          float64            `json:"seconds"`
+	Passed           bool               `json:"passed"`                     // the drill has found no fault
+	Result           ledger.DrillResult `json:"result"`                     // of the drill
+	Entered          bool               `json:"entered"`                    // the report is in the ledger
+	All              bool               `json:"all"`                        // it restores all files, not a sample
+	Sample           int                `json:"sample"`                     // 0 for all files
+	AsGuardians      bool               `json:"as_guardians"`               // the key came from guardians' shares
+	Snapshots        []string           `json:"snapshots"`                  // the IDs of those that it has tested
+	Buckets          []string           `json:"buckets,omitempty"`          // the names of those that it has tested
+	Kinds            datakind.Report    `json:"kinds,omitempty"`            // what the files were chosen from
+	FilesRestored    int64              `json:"files_restored"`             // and verified
+	BytesRestored    int64              `json:"bytes_restored"`             // their size
+	TotalFiles       int64              `json:"total_files"`                // from which they were chosen
+	TotalBytes       int64              `json:"total_bytes"`                // their size
+	Failed           int64              `json:"failed"`                     // files that could not be restored
+	Failures         []drillFailure     `json:"failures"`                   // may be fewer than failed
+	FailingOperators []string           `json:"failing_operators"`          // that did not send their shards
+	Seconds          float64            `json:"seconds"`                    // that it took
 	Estimate         *float64           `json:"estimate_seconds,omitempty"` // for a full restore; only if the drill passed
 }
 
@@ -117,9 +117,9 @@ func (drillMessage) MessageType() string { return "drill" }
 
 type drillFailure struct {
 	cli.Path
-	Snapshot string `json:"snapshot"`
-	Device   string `json:"device"`
-	Error    string `json:"error"`
+	Snapshot string `json:"snapshot"`         // its ID
+	Device   string `json:"device"`           // the name of the device that made it
+	Error    string `json:"error"`            // what went wrong
 	Bucket   string `json:"bucket,omitempty"` // in place of snapshot; * for all of them
 }
 

@@ -34,8 +34,8 @@ type lossMessage struct {
 	Kind     string `json:"kind"`     // sudden_loss, bucket_loss, trustee_loss, foreign_snapshot, locks_dropped or drop_accepted
 	Key      string `json:"key"`      // the same for as long as it lasts
 	Severity string `json:"severity"` // critical, or note for a drop that was accepted
-	Subject  string `json:"subject"`
-	Next     string `json:"next"`
+	Subject  string `json:"subject"`  // what has happened, in words
+	Next     string `json:"next"`     // the step to take
 }
 
 func (lossMessage) MessageType() string { return "loss" }

@@ -8,19 +8,22 @@ import (
 	"strings"
 )
 
-// field is one key of a JSON object.
+// field is one key of a JSON object, or a struct that is embedded in it.
 type field struct {
 	name, comment string
+	declared      string // the file and the line
 	optional      bool
 	form
-	depth int // of embedding; as in encoding/json, a field hides deeper ones of its name
 }
+
+func (f field) isEmbedded() bool { return f.name == "" }
 
 // form is what a Go type looks like in JSON.
 type form struct {
 	kind   string
 	step   string  // leads from the value to its objects: [] for an array, .* for a map
 	fields []field // of these objects
+	named  *decl   // the type of these objects, or nil if it has no name
 }
 
 // maxNesting stops at a type that contains itself.
@@ -34,16 +37,20 @@ func (s *source) formOf(in *decl, e ast.Expr, nesting int) form {
 	}
 	switch e := pointee(e).(type) {
 	case *ast.StructType:
-		return form{kind: "object", fields: s.fieldsOf(in, e, nesting+1)}
+		object := form{kind: "object", fields: s.fieldsOf(in, e, nesting+1)}
+		if in.expr == e {
+			object.named = in
+		}
+		return object
 	case *ast.ArrayType:
 		if e.Len == nil && types.ExprString(e.Elt) == "byte" {
 			return form{kind: "base64"}
 		}
 		inner := s.formOf(in, e.Elt, nesting)
-		return form{"array of " + inner.kind, "[]" + inner.step, inner.fields}
+		return form{"array of " + inner.kind, "[]" + inner.step, inner.fields, inner.named}
 	case *ast.MapType:
 		inner := s.formOf(in, e.Value, nesting)
-		return form{"map of " + inner.kind, ".*" + inner.step, inner.fields}
+		return form{"map of " + inner.kind, ".*" + inner.step, inner.fields, inner.named}
 	default:
 		return s.namedForm(in, e, nesting)
 	}
@@ -55,7 +62,7 @@ func (s *source) namedForm(in *decl, e ast.Expr, nesting int) form {
 	case d == nil:
 	case d.methods["MarshalText"] != nil:
 		return form{kind: "string"}
-	case d.methods["MarshalJSON"] == nil || types.ExprString(d.expr) == "time.Time":
+	case d.methods["MarshalJSON"] == nil, hasJSONTags(d), types.ExprString(d.expr) == "time.Time":
 		return s.formOf(d, d.expr, nesting)
 	}
 	switch strings.TrimRight(name, "123468") {
@@ -76,42 +83,68 @@ func (s *source) namedForm(in *decl, e ast.Expr, nesting int) form {
 	return form{}
 }
 
-// fieldsOf returns the keys of a struct in their order, with those of embedded structs.
-func (s *source) fieldsOf(in *decl, of *ast.StructType, nesting int) []field {
-	var all []field
+// hasJSONTags reports whether a type is a struct with such tags. Its own MarshalJSON then only adjusts their values.
+func hasJSONTags(d *decl) bool {
+	of, isStruct := d.expr.(*ast.StructType)
+	return isStruct && slices.ContainsFunc(of.Fields.List, func(f *ast.Field) bool { return tagOf(f, "json") != "" })
+}
+
+// fieldsOf returns the keys and the embedded structs of a struct, in their order.
+func (s *source) fieldsOf(in *decl, of *ast.StructType, nesting int) (all []field) {
 	for _, f := range of.Fields.List {
 		all = append(all, s.keysOf(in, f, nesting)...)
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(f field) bool {
-		return slices.ContainsFunc(all, func(other field) bool { return other.name == f.name && other.depth < f.depth })
-	})
+	return all
 }
 
-// keysOf returns the keys that one line of a struct declares.
+// keysOf returns what one line of a struct declares.
 func (s *source) keysOf(in *decl, f *ast.Field, nesting int) (keys []field) {
 	tag := tagOf(f, "json")
 	name, options, _ := strings.Cut(tag, ",")
-	pointer, names := pointee(f.Type) != f.Type, f.Names
+	names := f.Names
 	switch {
 	case tag == "-":
 		return nil
 	case len(names) == 0 && name != "":
 		names = []*ast.Ident{ast.NewIdent("Embedded")}
 	case len(names) == 0:
-		for _, inner := range s.formOf(in, f.Type, nesting).fields {
-			inner.depth, inner.optional = inner.depth+1, inner.optional || pointer
-			keys = append(keys, inner)
-		}
+		return []field{{optional: pointee(f.Type) != f.Type, form: s.formOf(in, f.Type, nesting)}}
 	}
-	// cli.Time is tagged omitzero only for the times that JSON has no form for.
-	d := s.resolve(in, f.Type)
-	optional := strings.Contains(options, "omit") && (d == nil || d.name != "Time" || d.methods["IsZero"] == nil)
+	optional := strings.Contains(options, "omit") && !isLenientTime(s.resolve(in, f.Type))
 	for _, n := range names {
 		if n.IsExported() {
 			keys = append(keys, field{
-				name: cmp.Or(name, n.Name), comment: cmp.Or(textOf(f.Comment), textOf(f.Doc)), optional: optional, form: s.formOf(in, f.Type, nesting),
+				name:     cmp.Or(name, n.Name),
+				comment:  cmp.Or(textOf(f.Comment), textOf(f.Doc)),
+				declared: s.files.Position(f.Pos()).String(),
+				optional: optional,
+				form:     s.formOf(in, f.Type, nesting),
 			})
 		}
 	}
 	return keys
+}
+
+// isLenientTime reports whether a type is cli.Time, which is tagged omitzero only for the times that JSON has no form for.
+func isLenientTime(d *decl) bool {
+	return d != nil && d.name == "Time" && d.methods["IsZero"] != nil
+}
+
+// flattened replaces each embedded struct by its keys, unless keep reports true for it.
+// As in encoding/json, a key hides those of its name in the embedded structs.
+func flattened(fields []field, keep func(field) bool) (flat []field) {
+	for _, f := range fields {
+		if !f.isEmbedded() || keep(f) {
+			flat = append(flat, f)
+			continue
+		}
+		for _, inner := range flattened(f.fields, keep) {
+			isHidden := slices.ContainsFunc(fields, func(outer field) bool { return outer.name == inner.name })
+			if inner.isEmbedded() || !isHidden {
+				inner.optional = inner.optional || f.optional
+				flat = append(flat, inner)
+			}
+		}
+	}
+	return flat
 }

@@ -1,7 +1,9 @@
 package reference
 
 import (
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -15,56 +17,104 @@ func TestMessageReference(t *testing.T) {
 	CheckPage(t, "json.md", page)
 }
 
-// pageOf takes the declarations of one command package, with ' in place of backquotes.
-func pageOf(code string) (string, error) {
+func pageOf(code string) (string, error) { return Messages(treeOf(code)) }
+
+// treeOf takes the declarations of one command package, with ' in place of backquotes.
+func treeOf(code string) fstest.MapFS {
 	file := func(text string) *fstest.MapFile {
 		return &fstest.MapFile{Data: []byte(strings.ReplaceAll(text, "'", "`"))}
 	}
-	return Messages(fstest.MapFS{
+	return fstest.MapFS{
 		"cmd/holdfast/a/a.go": file("package a\nimport \"holdfast/node\"\n" + code),
 		"node/node.go":        file("package node\ntype State string\ntype Disk struct { Size int64 'json:\"size\"' // in bytes\n}"),
-	})
+	}
 }
 
-func TestFieldsFollowEncodingJSON(t *testing.T) {
-	page, err := pageOf(`
+const embeddingMessage = `
 type base struct {
-	ID   string 'json:"id"'
-	Name string 'json:"name"'
+	Vault string 'json:"vault"'
+	Name  string 'json:"name"'
 }
 func (*outer) MessageType() string { return "disks" }
 // outer is printed by list.
 type outer struct {
 	*base
 	Name   node.State           'json:"name,omitempty"' // a | b
-	Disks  []node.Disk          'json:"disks"'
-	ByName map[string]node.Disk 'json:"by_name"'
-	Raw    []byte
+	ByName map[string]node.Disk 'json:"by_name"' // all
+	Raw    []byte // the bytes
 	Left   bool 'json:"-"'
 	hidden chan int
+}`
+
+func wantPage(t *testing.T, code, want string) {
+	t.Helper()
+	page, err := pageOf(code)
+	got := strings.TrimPrefix(page, introduction)
+	if err != nil || got != strings.ReplaceAll(strings.ReplaceAll(want, "'", "`"), "’", "'") {
+		t.Errorf("%v\n%s", err, got)
+	}
 }
-// inherits is printed by show.
-type inherits struct{ outer }`)
-	table := `
+
+func TestFieldsFollowEncodingJSON(t *testing.T) {
+	wantPage(t, embeddingMessage, `
+## disks
+
+Printed by list.
+
 | field | type | meaning |
 |---|---|---|
-| 'id' | string, optional |  |
+| 'vault' | string, optional | the vault’s ID |
 | 'name' | string, optional | a \| b |
-| 'disks' | array of object |  |
-| 'disks[].size' | integer | in bytes |
-| 'by_name' | map of object |  |
+| 'by_name' | map of object | all |
 | 'by_name.*.size' | integer | in bytes |
-| 'Raw' | base64 |  |
-`
-	want := strings.ReplaceAll("\n## disks\n\nPrinted by show.\n"+table+"\nPrinted by list.\n"+table, "'", "`")
-	if got := strings.TrimPrefix(page, introduction); err != nil || got != want {
-		t.Errorf("%v\n%s", err, got)
+| 'Raw' | base64 | the bytes |
+`)
+}
+
+const sharingMessages = `
+func (diskMessage) MessageType() string { return "disk" }
+// diskMessage is printed by show.
+type diskMessage struct {
+	node.Disk
+	Others []node.Disk 'json:"others"' // beside it
+}`
+
+func TestSharedObjectIsDescribedOnce(t *testing.T) {
+	wantPage(t, sharingMessages, `
+## disk
+
+Printed by show.
+
+| field | type | meaning |
+|---|---|---|
+| '…' | [disk object](#disk-object) | all of its fields |
+| 'others' | array of [disk object](#disk-object) | beside it |
+
+## Shared objects
+
+### disk object
+
+| field | type | meaning |
+|---|---|---|
+| 'size' | integer | in bytes |
+`)
+}
+
+func TestMessageFieldsIncludeThoseOfSharedObjects(t *testing.T) {
+	fields, err := MessageFields(treeOf(embeddingMessage + sharingMessages))
+	want := map[string][]string{
+		"disk":  {"size", "others", "others[].size"},
+		"disks": {"vault", "name", "by_name", "by_name.*.size", "Raw"},
+	}
+	if err != nil || !maps.EqualFunc(fields, want, slices.Equal) {
+		t.Errorf("got %v, %v", fields, err)
 	}
 }
 
 func TestMessagesThatCannotBeDescribed(t *testing.T) {
 	const method = "\nfunc (m) MessageType() string { return \"m\" }"
 	for code, want := range map[string]string{
+		"// m is printed by x.\ntype m struct{ A int }" + method:                        "need a comment that says what they mean",
 		"type m struct{}" + method:                                                      "needs a comment",
 		"// m is printed by x.\ntype m struct{ A chan int }" + method:                   "is not known",
 		"// m is printed by x.\ntype m struct{ A []m }" + method:                        "nested too deeply",
