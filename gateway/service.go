@@ -2,13 +2,12 @@ package gateway
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"path/filepath"
 	"time"
 
 	"holdfast/internal/bg"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/local"
 )
 
@@ -18,9 +17,7 @@ func ServiceOf(h local.Home, name, door string, user bool) timer.Service {
 	if whole, err := filepath.Abs(h.Dir); err == nil {
 		h.Dir = whole
 	}
-	dir := h.VaultDir(name)
-	unit := fmt.Sprintf("holdfast-%s-%.4x", door, sha256.Sum256([]byte(dir)))
-	return timer.Service{Name: unit, User: user, Data: dir, Dir: filepath.Join(h.Dir, "services", unit)}
+	return unitkind.Kind(door).Service(h.Dir, h.VaultDir(name), user)
 }
 
 // Exclude keeps gateways and commands from writing a profile's buckets until unlock is called. A gateway that runs

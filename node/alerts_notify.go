@@ -79,7 +79,8 @@ func newNotifier(dir string, c notify.Config, keys identity.Keyring) (*notifier,
 		return nil, nil
 	}
 	dir, err := filepath.Abs(dir)
-	if err == nil && c.Exec+c.PasswordFile+c.SecretFile != "" {
+	needsTrust := c.Exec != "" || len(c.Files()) > 0
+	if err == nil && needsTrust {
 		err = linkguard.CheckTrusted(filepath.Join(dir, nodeconfig.ConfigName))
 	}
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
@@ -171,7 +172,7 @@ func (m *Move) switchTimers(ctx context.Context) (undone []string) {
 	old := m.Old.Hex()[:digits]
 	texts := strings.NewReplacer(m.Old.String(), m.New.String(), old, m.New.Hex()[:digits])
 	places(func(s timer.Scheduler, user bool) {
-		for _, name := range s.Find(ctx, timer.Timer{Name: "holdfast-", User: user, Dir: dir}) {
+		for _, name := range s.Find(ctx, timer.Timer{Name: unitkind.Prefix, User: user, Dir: dir}) {
 			if !strings.HasSuffix(name, "-"+old) {
 				continue
 			}

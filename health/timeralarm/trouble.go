@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/jobs"
 )
 
@@ -85,10 +86,10 @@ func lostTimers(s jobs.State, units []timer.Unit) (names []string) {
 		return slices.ContainsFunc(units, func(u timer.Unit) bool { return u.Scheduler == in && !u.Service && is(u.Name) })
 	}
 	if !has(func(name string) bool { return jobOf(name) == s.Name }) {
-		names = append(names, JobUnits+s.Name+"-"+s.Suffix)
+		names = append(names, unitkind.Job.Name(s.Name+"-"+s.Suffix))
 	}
-	if !has(func(name string) bool { return strings.HasPrefix(name, CheckUnits) }) {
-		names = append(names, CheckUnits+s.Suffix)
+	if !has(func(name string) bool { return unitkind.Of(name) == unitkind.Check }) {
+		names = append(names, unitkind.Check.Name(s.Suffix))
 	}
 	return names
 }
@@ -117,8 +118,7 @@ func words(u timer.Unit, fault timer.Fault) (cause string, next remedy.Remedy) {
 	case timer.ProgramBarred:
 		return "the program " + u.Program + " may not be executed", RepairCommand().Step()
 	case timer.Unlisted:
-		r, _ := roleOf(u.Name) // Installed returns no others
-		return string(u.Scheduler) + " has no entry", r.install
+		return string(u.Scheduler) + " has no entry", reinstall(u)
 	case timer.StartFailed:
 		return "systemd has failed to start " + u.Program, RepairCommand().Step()
 	case timer.NoCron:

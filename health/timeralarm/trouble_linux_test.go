@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/jobs"
 )
 
@@ -43,10 +44,10 @@ func TestOneCauseIsOneConcernOfItsOwnHome(t *testing.T) {
 			t.Errorf("got %q, want %q", got, texts)
 		}
 	}
-	job, check := install(JobUnits+"my-shop-aaaaaa", home), install(CheckUnits+"aaaaaa", home)
-	install(DrillUnits+"1", home)
-	install(WatchUnits+"1", other)
-	must(t, timer.Systemd.InstallService(t.Context(), timer.Service{Name: StoreUnits + "1", User: true, Args: job.Args, Env: job.Env}))
+	job, check := install(unitkind.Job.Name("")+"my-shop-aaaaaa", home), install(unitkind.Check.Name("")+"aaaaaa", home)
+	install(unitkind.Drill.Name("")+"1", home)
+	install(unitkind.Watch.Name("")+"1", other)
+	must(t, timer.Systemd.InstallService(t.Context(), timer.Service{Name: unitkind.Store.Name("") + "1", User: true, Args: job.Args, Env: job.Env}))
 	book := jobs.OpenBook(home)
 	must(t, book.SetTimer("my-shop", jobs.Timer{Schedule: daily, Scheduler: "systemd", User: true}))
 	must(t, book.SetTimer("by-hand", jobs.Timer{Schedule: daily, Scheduler: "none"}))

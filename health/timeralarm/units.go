@@ -9,55 +9,27 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 )
-
-// The beginnings of the names of timers and services.
-const (
-	JobUnits   = "holdfast-job-"
-	CheckUnits = "holdfast-jobs-"
-	WatchUnits = "holdfast-watch-"
-	DrillUnits = "holdfast-drill-"
-	StoreUnits = "holdfast-store-"
-	S3Units    = "holdfast-s3-"
-	IPFSUnits  = "holdfast-ipfs-"
-	NodeUnits  = "holdfast-node-"
-	KeepUnits  = "holdfast-keep-"
-)
-
-// role is what the units with one prefix are for.
-type role struct {
-	prefix, label string
-	install       remedy.Remedy
-}
-
-func roleOf(name string) (role, bool) {
-	all := []role{
-		{JobUnits, "job " + jobOf(name), remedy.Command{"schedule", "install"}.Step()},
-		{CheckUnits, "the hourly check", remedy.Command{"schedule", "install"}.Step()},
-		{WatchUnits, "the watch", remedy.Stepf("%v, with the flags that it had", remedy.Command{"watch", "install"})},
-		{DrillUnits, "the drill", remedy.Command{"drill", "install"}.Step()},
-		{StoreUnits, "the store's service", RepairCommand().Step()},
-		{S3Units, "the S3 gateway", RepairCommand().Step()},
-		{IPFSUnits, "the IPFS gateway", RepairCommand().Step()},
-		{NodeUnits, "the node", RepairCommand().Step()},
-		{KeepUnits, "the service for kept copies", remedy.Command{"offsite", "keep", "--start"}.Step()},
-	}
-	i := slices.IndexFunc(all, func(r role) bool { return strings.HasPrefix(name, r.prefix) })
-	if i < 0 {
-		return role{}, false
-	}
-	return all[i], true
-}
 
 // Label names a unit in a sentence.
 func Label(u timer.Unit) string {
-	r, _ := roleOf(u.Name) // Installed returns no others
-	return r.label
+	return strings.TrimSpace(unitkind.Of(u.Name).Facts().Label + " " + jobOf(u.Name))
+}
+
+// reinstall returns the step that gives a scheduler back a unit that it has lost. A service still has its files.
+func reinstall(u timer.Unit) remedy.Remedy {
+	kind := unitkind.Of(u.Name)
+	isTimer := kind.Facts().When != ""
+	if isTimer || kind == unitkind.Keep {
+		return kind.Facts().InstallAgain()
+	}
+	return RepairCommand().Step()
 }
 
 // jobOf returns the job that a timer starts; empty for other units.
 func jobOf(unit string) string {
-	rest, isJob := strings.CutPrefix(unit, JobUnits)
+	rest, isJob := strings.CutPrefix(unit, unitkind.Job.Name(""))
 	if end := strings.LastIndexByte(rest, '-'); isJob && end > 0 {
 		return rest[:end]
 	}
@@ -73,12 +45,13 @@ func Installed(home string) (all []timer.Unit) {
 			scopes = []bool{true, false}
 		}
 		for _, user := range scopes {
-			all = append(all, s.Units(timer.Timer{Name: "holdfast-", User: user, Dir: home}, filepath.Join(home, "services"))...)
+			all = append(all, s.Units(timer.Timer{Name: unitkind.Prefix, User: user, Dir: home}, unitkind.ServicesIn(home))...)
 		}
 	}
 	return slices.DeleteFunc(all, func(u timer.Unit) bool {
-		r, known := roleOf(u.Name)
-		return !known || r.prefix != NodeUnits && !isSameFolder(u.Home, home)
+		kind := unitkind.Of(u.Name)
+		isOfHome := kind == unitkind.Node || isSameFolder(u.Home, home)
+		return kind == "" || !isOfHome
 	})
 }
 

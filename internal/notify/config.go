@@ -19,7 +19,7 @@ const DefaultSMTP = "localhost:25"
 // secretLimit is the largest file with a password or a signing secret.
 const secretLimit = 64 << 10
 
-// Config is a [notify] table. The flags of watch have the same names.
+// Config is a [notify] table. A new key also needs its row in Settings.
 // The comments of the fields are the table in docs/reference/configuration.md.
 type Config struct {
 	// A shell command that is run for each message; see docs/guides/alarms.md.
@@ -58,13 +58,11 @@ func (c *Config) UnmarshalTOML(v any) error {
 	if !ok {
 		return errors.New("notify must be a table: write [notify], and its keys below it")
 	}
-	texts := map[string]*string{
-		"exec": &c.Exec, "webhook": &c.Webhook, "webhook-secret-file": &c.SecretFile, "mail-from": &c.MailFrom, "smtp": &c.SMTP, "smtp-user": &c.SMTPUser,
-		"smtp-password-file": &c.PasswordFile, "ping-start": &c.PingStart, "ping-success": &c.PingSuccess, "ping-failure": &c.PingFailure,
-	}
+	settings := c.Settings()
 	seen := map[string]bool{}
 	for _, written := range slices.Sorted(maps.Keys(table)) {
 		key := strings.ReplaceAll(written, "_", "-")
+		at := slices.IndexFunc(settings, func(s Setting) bool { return s.Key == key })
 		switch {
 		case seen[key]:
 			return fmt.Errorf("notify.%s is given twice", key)
@@ -74,11 +72,13 @@ func (c *Config) UnmarshalTOML(v any) error {
 			if c.MailGuardians, ok = table[written].(bool); !ok {
 				return fmt.Errorf("notify.%s: write true or false, without quotes", written)
 			}
-		case texts[key] == nil:
+		case at < 0:
 			return fmt.Errorf("unknown key %q", "notify."+written)
 		default:
-			if *texts[key], ok = table[written].(string); key != "exec" && !strings.HasSuffix(key, "-file") {
-				*texts[key] = typed.Trim(*texts[key])
+			s := settings[at]
+			*s.Text, ok = table[written].(string)
+			if s.Form != FormCommand && s.Form != FormFile {
+				*s.Text = typed.Trim(*s.Text)
 			}
 		}
 		if seen[key] = true; !ok {
@@ -107,9 +107,12 @@ func addresses(value any) (all []string, ok bool) {
 
 // Check refuses values of the wrong form. Its errors begin with the key.
 func (c Config) Check() error {
-	for _, u := range [][2]string{{"webhook", c.Webhook}, {"ping-start", c.PingStart}, {"ping-success", c.PingSuccess}, {"ping-failure", c.PingFailure}} {
-		if err := CheckURL(u[1]); u[1] != "" && err != nil {
-			return fmt.Errorf("%s: %w", u[0], err)
+	for _, s := range c.Settings() {
+		if s.Form != FormURL || *s.Text == "" {
+			continue
+		}
+		if err := CheckURL(*s.Text); err != nil {
+			return fmt.Errorf("%s: %w", s.Key, err)
 		}
 	}
 	for _, to := range c.Mail {
@@ -133,17 +136,20 @@ func (c Config) Check() error {
 }
 
 // CheckFiles reports a file with a secret that cannot be read.
-func (c Config) CheckFiles() error {
-	_, noPassword := readSecret(c.PasswordFile)
-	_, noSecret := readSecret(c.SecretFile)
-	return errors.Join(noPassword, noSecret)
+func (c Config) CheckFiles() (unread error) {
+	for _, path := range c.Files() {
+		_, err := readSecret(path)
+		unread = errors.Join(unread, err)
+	}
+	return unread
 }
 
 // In returns the table with its relative files in a folder.
 func (c Config) In(dir string) Config {
-	for _, file := range []*string{&c.PasswordFile, &c.SecretFile} {
-		if *file != "" && !filepath.IsAbs(*file) {
-			*file = filepath.Join(dir, *file)
+	for _, s := range c.Settings() {
+		isFile := s.Form == FormFile && *s.Text != ""
+		if isFile && !filepath.IsAbs(*s.Text) {
+			*s.Text = filepath.Join(dir, *s.Text)
 		}
 	}
 	return c

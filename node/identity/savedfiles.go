@@ -38,7 +38,7 @@ var plainName = regexp.MustCompile(`^[\pL\pN_][\pL\pN_ .+-]*$`)
 // looseNames returns the saved files that lie beside node.toml.
 func looseNames(c nodeconfig.Config) (names []string) {
 	own := []string{nodeconfig.ConfigName, CertificateName, KeysName, SealedKeysName, ArrivalName, nodeconfig.VolumeName}
-	for _, name := range []string{"allow.toml", c.Roster, c.Notify.PasswordFile, c.Notify.SecretFile} {
+	for _, name := range append([]string{"allow.toml", c.Roster}, c.Notify.Files()...) {
 		if isPlain(name) && !slices.Contains(own, name) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}

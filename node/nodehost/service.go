@@ -1,9 +1,7 @@
 package nodehost
 
 import (
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -14,6 +12,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 )
 
 // What the Debian package installs.
@@ -57,7 +56,7 @@ func packageUser() *user.User {
 func service(program, dir, account string) timer.Service {
 	hidden := func(top string) bool { return within(dir, top) || within(program, top) }
 	return timer.Service{
-		What: "holdfast storage node", Args: []string{program, "node", "run", "--dir", dir}, Data: dir, Account: account,
+		What: unitkind.Node.Facts().What, Args: []string{program, "node", "run", "--dir", dir}, Data: dir, Account: account,
 		Final:     []int{65}, // the configuration cannot be used; a missing folder may yet be mounted
 		Removable: true,
 		Confined:  account == PackageAccount && !slices.ContainsFunc([]string{"/home", "/root", "/run/user", "/tmp", "/var/tmp", "/dev"}, hidden),
@@ -73,11 +72,11 @@ func Service(program, dir, home string, ofUser bool) timer.Service {
 		account = accountOf(dir)
 	}
 	s := service(program, dir, account)
-	s.User, s.Name = ofUser, fmt.Sprintf("%s-%.4x", unitName, sha256.Sum256([]byte(dir)))
+	s.User, s.Name = ofUser, unitkind.Node.Service(home, dir, ofUser).Name
 	if !ofUser && providedFor(dir) {
 		s.Name, s.Provided = unitName, true
 	}
-	s.Dir = filepath.Join(home, "services", s.Name)
+	s.Dir = unitkind.ServicesIn(home, s.Name)
 	return s
 }
 

@@ -1,9 +1,10 @@
 package drill
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
+
+	"holdfast/internal/system/mounts"
 )
 
 // mountIn returns a mount point at or below dir, or "". A drill's command may have left one, with
@@ -13,13 +14,9 @@ func mountIn(dir string) string {
 	if err != nil {
 		return ""
 	}
-	list, _ := os.ReadFile("/proc/self/mounts")
-	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\043`, "#", `\134`, `\`)
-	for line := range strings.Lines(string(list)) {
-		if fields := strings.Split(line, " "); len(fields) > 1 {
-			if at := unescape.Replace(fields[1]); strings.HasPrefix(at+"/", dir+"/") {
-				return at
-			}
+	for _, at := range mounts.Points() {
+		if strings.HasPrefix(at+"/", dir+"/") {
+			return at
 		}
 	}
 	return ""

@@ -75,16 +75,11 @@ func optsInForAll(j jobs.Job) bool {
 
 // RoutesOf returns the keys of a [notify] table, with their secrets.
 func RoutesOf(c notify.Config) (all Keys) {
-	if c.SMTP == notify.DefaultSMTP {
-		c.SMTP = ""
-	}
-	all = all.With("notify.mail", c.Mail...)
-	for _, k := range [][2]string{
-		{"mail-from", c.MailFrom}, {"smtp", c.SMTP}, {"smtp-user", c.SMTPUser}, {"smtp-password-file", c.PasswordFile},
-		{"webhook", c.Webhook}, {"webhook-secret-file", c.SecretFile}, {"exec", c.Exec},
-	} {
-		if k[1] != "" {
-			all = all.With(RoutePrefix+k[0], k[1])
+	for _, route := range []string{"mail", "webhook", "exec"} { // equal tables must give equal lists in every release
+		for _, s := range c.Settings() {
+			if values := c.Values(s); s.Route == route && !slices.Equal(values, []string{s.Default}) {
+				all = all.With(RoutePrefix+s.Key, values...)
+			}
 		}
 	}
 	return all

@@ -26,27 +26,42 @@ type rule struct {
 	ahead  ahead         // nil without periods
 }
 
+// Period is the part of a policy that is about hours, days or longer periods.
+type Period struct {
+	Name   string // such as daily
+	Count  *int
+	Within *time.Duration
+
+	unit    string
+	longest time.Duration
+	period  period
+	ahead   ahead
+}
+
+// Periods lists the rules of all periods, the shortest first. They point into the policy.
+func (p *Policy) Periods() []Period {
+	const wholeDay = 24 * time.Hour
+	return []Period{
+		{"hourly", &p.Hourly, &p.WithinHourly, "hour", time.Hour, hour, hoursAhead},
+		{"daily", &p.Daily, &p.WithinDaily, "day", wholeDay, day, daysAhead},
+		{"weekly", &p.Weekly, &p.WithinWeekly, "week", 7 * wholeDay, week, weeksAhead},
+		{"monthly", &p.Monthly, &p.WithinMonthly, "month", 31 * wholeDay, month, monthsAhead},
+		{"yearly", &p.Yearly, &p.WithinYearly, "year", 366 * wholeDay, year, yearsAhead},
+	}
+}
+
 // rules returns the rules that are set. Durations count back from newest.
 func (p Policy) rules(newest time.Time) (out []rule) {
-	for _, r := range []struct {
-		count  int
-		within time.Duration
-		period period
-		reason string
-		ahead  ahead
-	}{
-		{p.Last, 0, nil, "one of the last", nil},
-		{p.Hourly, p.WithinHourly, hour, "the newest of its hour", hoursAhead},
-		{p.Daily, p.WithinDaily, day, "the newest of its day", daysAhead},
-		{p.Weekly, p.WithinWeekly, week, "the newest of its week", weeksAhead},
-		{p.Monthly, p.WithinMonthly, month, "the newest of its month", monthsAhead},
-		{p.Yearly, p.WithinYearly, year, "the newest of its year", yearsAhead},
-	} {
-		if r.count != 0 {
-			out = append(out, rule{r.count, r.period, r.reason, time.Time{}, 0, r.ahead})
+	if p.Last != 0 {
+		out = append(out, rule{count: p.Last, reason: "one of the last"})
+	}
+	for _, r := range p.Periods() {
+		reason := "the newest of its " + r.unit
+		if *r.Count != 0 {
+			out = append(out, rule{*r.Count, r.period, reason, time.Time{}, 0, r.ahead})
 		}
-		if r.within > 0 {
-			out = append(out, rule{All, r.period, r.reason, newest.Add(-r.within), r.within, r.ahead})
+		if *r.Within > 0 {
+			out = append(out, rule{All, r.period, reason, newest.Add(-*r.Within), *r.Within, r.ahead})
 		}
 	}
 	return out

@@ -75,23 +75,12 @@ func (r rule) term(newestFirst []*Decision, i, left int) Term {
 
 // Beyond returns the names of the rules with a Term that keep snapshots for longer than a duration, such as "monthly".
 func (p Policy) Beyond(d time.Duration) (names []string) {
-	const day = 24 * time.Hour
-	for _, r := range []struct {
-		name           string
-		count          int
-		period, within time.Duration
-	}{
-		{"hourly", p.Hourly, time.Hour, p.WithinHourly},
-		{"daily", p.Daily, day, p.WithinDaily},
-		{"weekly", p.Weekly, 7 * day, p.WithinWeekly},
-		{"monthly", p.Monthly, 31 * day, p.WithinMonthly},
-		{"yearly", p.Yearly, 366 * day, p.WithinYearly},
-	} {
-		if r.count == All || int64(r.count) > int64(d/r.period) {
-			names = append(names, r.name)
+	for _, r := range p.Periods() {
+		if *r.Count == All || int64(*r.Count) > int64(d/r.longest) {
+			names = append(names, r.Name)
 		}
-		if r.within > d {
-			names = append(names, "within-"+r.name)
+		if *r.Within > d {
+			names = append(names, "within-"+r.Name)
 		}
 	}
 	if p.Within > d {

@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"holdfast/internal/notify"
-	"holdfast/internal/typed"
 )
 
 // form is the kind of value that a key takes.
@@ -21,13 +18,18 @@ const (
 	address             // a URL, which may hold a secret
 )
 
-// key describes one setting of a job.
+// key declares one setting of a job. Its flag, and how it travels with a vault, follow from it.
 type key struct {
 	name   string
 	form   form
 	shared bool   // it may also stand at the top of the file, for all jobs
 	file   bool   // a leading ~/ is the user's folder
 	preset string // the default
+
+	runs     bool // its value is a command
+	compound bool // its values have paths in them, but are more than that
+	onFiles  bool // it has no effect on a stream
+	flag     Flag // of backup or forget; zero if there is none
 }
 
 // keys lists the settings in the order in which they are shown. Their comments are the table in
@@ -44,45 +46,54 @@ func keys() []key {
 		// The files and folders to back up.
 		{name: "paths", form: list, file: true},
 		// Files that list further paths.
-		{name: "files-from", form: list, file: true},
+		{name: "files-from", form: list, file: true,
+			flag: Flag{Usage: "read paths from this file, one per line or from find -print0; - for standard input"}},
 		// A snapshot of the file system that is read in place of the path, or a list of `LIVE=SNAPSHOT`;
 		// see docs/guides/backup.md.
-		{name: "read-from", form: list, file: true},
+		{name: "read-from", form: list, file: true, compound: true,
+			flag: Flag{Usage: "read PATH from this `folder`, a snapshot of its file system; with several paths, give LIVE=SNAPSHOT"}},
 		// Instead of paths: a program and its arguments, whose output is backed up.
-		{name: "command", form: words},
+		{name: "command", form: words, runs: true},
 		// The file name for the output of `command`.
-		{name: "stdin-name"},
+		{name: "stdin-name", flag: Flag{Usage: "store standard input as a file of this name"}},
 		// The host name in the snapshots. Default: this machine's.
-		{name: "host", shared: true},
+		{name: "host", shared: true, flag: Flag{Short: "H", Usage: "host name to record in the snapshot (default: this machine's)"}},
 		// Tags for the snapshots, besides `job:NAME`.
-		{name: "tags", form: list},
+		{name: "tags", form: list, flag: Flag{Name: "tag", Usage: "add this tag to the snapshot; can be repeated"}},
 		// Patterns to leave out; see docs/guides/backup.md.
-		{name: "exclude", form: list, file: true},
+		{name: "exclude", form: list, file: true, compound: true, onFiles: true,
+			flag: Flag{Short: "e", Usage: "exclude this pattern: *.tmp anywhere, /srv/tmp from the root, ./tmp in the current folder"}},
 		// Files with such patterns, one per line.
-		{name: "exclude-file", form: list, file: true},
+		{name: "exclude-file", form: list, file: true, onFiles: true,
+			flag: Flag{Usage: "read exclude patterns from this file, one per line; lines that begin with # are comments"}},
 		// Like `exclude`, but case is ignored.
-		{name: "iexclude", form: list, file: true},
+		{name: "iexclude", form: list, file: true, compound: true, onFiles: true, flag: Flag{Usage: "like --exclude, but ignore case"}},
 		// The content of a folder is left out if it has a file of this name.
-		{name: "exclude-if-present", form: list},
+		{name: "exclude-if-present", form: list, onFiles: true,
+			flag: Flag{Usage: "exclude the content of folders that contain this file; with FILE:TEXT, only if it begins with TEXT"}},
 		// The name of files with patterns for their folder, by git's rules; see docs/guides/backup.md#use-ignore-files.
-		{name: "ignore-file"},
+		{name: "ignore-file", onFiles: true, flag: Flag{Usage: "in each folder, exclude what the file of this `name` lists, by git's rules"}},
 		// Whether the content of folders with a `CACHEDIR.TAG` is left out.
-		{name: "exclude-caches", form: boolean},
+		{name: "exclude-caches", form: boolean, onFiles: true,
+			flag: Flag{Usage: "exclude the content of folders with a CACHEDIR.TAG, such as holdfast's own cache"}},
 		// Whether other file systems below the paths are left out.
-		{name: "one-file-system", form: boolean},
+		{name: "one-file-system", form: boolean, onFiles: true,
+			flag: Flag{Short: "x", Usage: "stay on the file systems of the given paths; mounts below them are listed and skipped"}},
 		// Whether an empty stream, and folders that held files and are now empty, are accepted.
-		{name: "allow-empty", form: boolean},
+		{name: "allow-empty", form: boolean, flag: Flag{Usage: "accept an empty stream, and folders that held files and are now empty"}},
 		// Whether a consistent copy of each SQLite database is stored; see docs/guides/databases.md. Default: true.
-		{name: "sqlite", form: boolean},
+		{name: "sqlite", form: boolean, onFiles: true, flag: Flag{Usage: "store a consistent copy of each SQLite database, also while it is in use"}},
 		// Whether only the changes in SQLite files and SQL dumps are sent; see docs/guides/databases.md#send-only-what-has-changed.
 		// Default: true in a store of your own.
-		{name: "small-chunks", form: boolean},
+		{name: "small-chunks", form: boolean,
+			flag: Flag{Usage: "send only what has changed in SQLite files and SQL dumps; on in a store of your own, and =false turns it off"}},
 		// Databases that need neither a dump nor a sound copy; see docs/guides/databases.md#a-database-that-may-be-torn.
-		{name: "without-dump", form: list, file: true},
+		{name: "without-dump", form: list, file: true, onFiles: true,
+			flag: Flag{Usage: "succeed although the database at this `path` has no dump, and may be torn; can be repeated"}},
 		// Whether files that seem unchanged are read again.
-		{name: "force", form: boolean},
+		{name: "force", form: boolean, onFiles: true, flag: Flag{Short: "f", Usage: "read all files again, even those that seem unchanged"}},
 		// The file for the backup's metrics; see docs/reference/metrics.md#backup.
-		{name: "metrics-textfile", file: true},
+		{name: "metrics-textfile", file: true, flag: Flag{Usage: "write backup metrics to this file, for the Prometheus textfile collector"}},
 		// The most that is sent per second, such as `2MB` or `10Mbit`. Default: unlimited.
 		{name: "limit-upload", shared: true},
 		// The most that is received per second. Default: unlimited.
@@ -92,45 +103,47 @@ func keys() []key {
 		// How long a run may take. Default: unlimited.
 		{name: "timeout", shared: true},
 		// Shell commands that mount a disk, and run first of all; see docs/guides/jobs.md#a-disk-that-the-hooks-mount.
-		{name: "mount"},
+		{name: "mount", runs: true},
 		// Shell commands that run before the backup; see docs/guides/jobs.md#hooks.
-		{name: "before"},
+		{name: "before", runs: true},
 		// Shell commands that run after it, also if it has failed.
-		{name: "after"},
+		{name: "after", runs: true},
 		// Shell commands that run last, once the job has let go of its disks, also if it has failed.
-		{name: "unmount"},
+		{name: "unmount", runs: true},
 		// Whether handwritten commands are stored in the vault whole, with any password in them; see docs/guides/recovery.md.
 		{name: "commands-in-vault", form: boolean, shared: true},
 		// Keep this many of the newest snapshots; see docs/guides/deleting.md.
-		{name: "keep.last"},
+		{name: "keep.last",
+			flag: Flag{Short: "l", Usage: "keep the last N snapshots; unlimited or -1 keeps all, in every --keep flag that takes a count"}},
 		// Keep all that were made within this duration before the newest.
-		{name: "keep.within"},
+		{name: "keep.within", flag: Flag{Usage: "keep snapshots made within this duration before the newest one: 30d, 6m (months), 2y5m7d"}},
 		// Keep the newest snapshot of each of this many hours.
-		{name: "keep.hourly"},
+		{name: "keep.hourly", flag: countFlag("H", "hour")},
 		// Keep the newest of each hour within this duration.
-		{name: "keep.within-hourly"},
+		{name: "keep.within-hourly", flag: spanFlag("hour")},
 		// Keep the newest snapshot of each of this many days.
-		{name: "keep.daily"},
+		{name: "keep.daily", flag: countFlag("d", "day")},
 		// Keep the newest of each day within this duration.
-		{name: "keep.within-daily"},
+		{name: "keep.within-daily", flag: spanFlag("day")},
 		// Keep the newest snapshot of each of this many weeks.
-		{name: "keep.weekly"},
+		{name: "keep.weekly", flag: countFlag("w", "week")},
 		// Keep the newest of each week within this duration.
-		{name: "keep.within-weekly"},
+		{name: "keep.within-weekly", flag: spanFlag("week")},
 		// Keep the newest snapshot of each of this many months.
-		{name: "keep.monthly"},
+		{name: "keep.monthly", flag: countFlag("m", "month")},
 		// Keep the newest of each month within this duration.
-		{name: "keep.within-monthly"},
+		{name: "keep.within-monthly", flag: spanFlag("month")},
 		// Keep the newest snapshot of each of this many years.
-		{name: "keep.yearly"},
+		{name: "keep.yearly", flag: countFlag("y", "year")},
 		// Keep the newest of each year within this duration.
-		{name: "keep.within-yearly"},
+		{name: "keep.within-yearly", flag: spanFlag("year")},
 		// Keep snapshots with these tags, as `forget --keep-tag` does.
-		{name: "keep.tag", form: list},
+		{name: "keep.tag", form: list, flag: Flag{Usage: "keep snapshots with this tag; a,b means both tags"}},
 		// How snapshots are grouped for the rules, as by `forget --group-by`.
-		{name: "keep.group-by", form: list},
+		{name: "keep.group-by", form: list,
+			flag: Flag{Name: "group-by", Short: "g", Usage: "apply the keep rules separately by host, paths or tags; '' for none; devices always stay apart (default host,paths)"}},
 		// Whether the snapshots that are kept get holds; see docs/guides/deleting.md.
-		{name: "keep.hold", form: boolean},
+		{name: "keep.hold", form: boolean, flag: Flag{Name: "hold", Usage: "protect from automatic expiry what is kept by its time or tag"}},
 	}, notifyKeys()...)
 }
 
@@ -148,55 +161,4 @@ func keyNamed(name string) (key, error) {
 		}
 	}
 	return key{}, errors.New("unknown key")
-}
-
-// values converts what the decoder found. Its errors never quote the value.
-func (k key) values(v any) (out []string, err error) {
-	items, many := v.([]any)
-	switch {
-	case k.form == boolean:
-		if _, ok := v.(bool); !ok {
-			return nil, errors.New("write true or false, without quotes")
-		}
-		return []string{fmt.Sprint(v)}, nil
-	case k.form == words && !many:
-		return nil, errors.New(`write the program and its arguments as a list, such as ["pg_dump", "shop"]`)
-	case many && k.name == "schedule":
-		parts, err := key{form: list}.values(v)
-		return []string{strings.Join(parts, "; ")}, err
-	case many && k.form != list && k.form != words:
-		return nil, errors.New("write one value, not a list")
-	case !many:
-		items = []any{v}
-	}
-	for _, item := range items {
-		s, ok := item.(string)
-		if n, number := item.(int64); number {
-			s, ok = fmt.Sprint(n), true
-		}
-		if !ok {
-			return nil, errors.New("write a text in quotes, or a whole number")
-		}
-		if strings.HasPrefix(k.name, "notify.") && k.name != "notify.exec" && !k.file {
-			s = typed.Trim(s)
-		}
-		if err := k.check(s); err != nil {
-			return nil, err
-		}
-		out = append(out, s)
-	}
-	return out, nil
-}
-
-func (k key) check(value string) error {
-	mayBeEmpty := k.form == words || k.name == "keep.group-by" || strings.HasPrefix(k.name, "notify.")
-	switch {
-	case strings.TrimSpace(value) == "" && !mayBeEmpty:
-		return errors.New("the value is empty; give one, or leave the key out")
-	case k.file && strings.ContainsFunc(value, func(r rune) bool { return r < ' ' }):
-		return errors.New(`the value has a control character; put a path with backslashes in single quotes, such as 'C:\new'`)
-	case k.form == address && value != "":
-		return notify.CheckURL(value)
-	}
-	return nil
 }

@@ -8,8 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
-	"strings"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
@@ -20,54 +18,40 @@ import (
 )
 
 // notifyKeys are the keys of the [notify] table.
-func notifyKeys() []key {
-	return []key{
-		{name: "notify.exec", shared: true},
-		{name: "notify.webhook", form: address, shared: true},
-		{name: "notify.webhook-secret-file", shared: true, file: true},
-		{name: "notify.mail", form: list, shared: true},
-		{name: "notify.mail-from", shared: true},
-		{name: "notify.smtp", shared: true, preset: notify.DefaultSMTP},
-		{name: "notify.smtp-user", shared: true},
-		{name: "notify.smtp-password-file", shared: true, file: true},
-		// One job's success must not hide another's silence, so ping URLs are not shared.
-		{name: "notify.ping-start", form: address},
-		{name: "notify.ping-success", form: address},
-		{name: "notify.ping-failure", form: address},
+func notifyKeys() (all []key) {
+	forms := map[notify.Form]form{notify.FormURL: address, notify.FormAddresses: list}
+	for _, s := range new(notify.Config).Settings() {
+		// One job's success must not hide another's silence, so a monitor's URLs are not shared.
+		isShared := s.Route != ""
+		all = append(all, key{
+			name: notifyPrefix + s.Key, form: forms[s.Form], shared: isShared, preset: s.Default,
+			file: s.Form == notify.FormFile, runs: s.Form == notify.FormCommand,
+		})
 	}
+	return all
 }
 
-// Notify says where a job's alarms go.
-type Notify struct {
-	Exec, Webhook, PingFailure             string
-	Mail                                   []string
-	MailFrom, SMTP, SMTPUser, PasswordFile string
-	SecretFile                             string // signs messages to the webhook
-}
+const notifyPrefix = "notify."
+
+// Notify says where a job's alarms go. It has no URL for a start or a success.
+type Notify notify.Config
 
 // Config returns the routes in the form that sends on them.
-func (n Notify) Config() notify.Config {
-	return notify.Config{
-		Exec: n.Exec, Webhook: n.Webhook, SecretFile: n.SecretFile, PingFailure: n.PingFailure,
-		Mail: n.Mail, MailFrom: n.MailFrom, SMTP: n.SMTP, SMTPUser: n.SMTPUser, PasswordFile: n.PasswordFile,
-	}
-}
+func (n Notify) Config() notify.Config { return notify.Config(n) }
 
 // Notify returns the job's routes for alarms.
 func (j Job) Notify() Notify {
-	files := notify.Config{PasswordFile: j.Value("notify.smtp-password-file"), SecretFile: j.Value("notify.webhook-secret-file")}.In(j.Dir())
-	return Notify{
-		Exec: j.Value("notify.exec"), Webhook: j.Value("notify.webhook"), SecretFile: files.SecretFile, PingFailure: j.Value("notify.ping-failure"),
-		Mail:     slices.DeleteFunc(j.Values("notify.mail"), func(to string) bool { return strings.TrimSpace(to) == "" }),
-		MailFrom: j.Value("notify.mail-from"), SMTP: j.Value("notify.smtp"), SMTPUser: j.Value("notify.smtp-user"), PasswordFile: files.PasswordFile,
-	}
+	c := j.NotifyConfig()
+	c.PingStart, c.PingSuccess = "", ""
+	return Notify(c)
 }
 
 // NotifyConfig returns the job's whole table, with all its ping URLs.
-func (j Job) NotifyConfig() notify.Config {
-	c := j.Notify().Config()
-	c.PingStart, c.PingSuccess = j.Value("notify.ping-start"), j.Value("notify.ping-success")
-	return c
+func (j Job) NotifyConfig() (c notify.Config) {
+	for _, s := range c.Settings() {
+		c.Set(s, j.Values(notifyPrefix+s.Key))
+	}
+	return c.In(j.Dir())
 }
 
 // Redact leaves only the scheme and host of each URL in a text: login, path and query may be secrets.

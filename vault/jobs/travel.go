@@ -1,9 +1,6 @@
 package jobs
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // This file holds what another machine needs to know of a job's keys, to take the job over.
 
@@ -18,16 +15,15 @@ func (s Setting) IsCommand() bool { return TakesCommand(s.key.name) }
 
 // TakesCommand reports whether a key's value is run.
 func TakesCommand(name string) bool {
-	return slices.Contains([]string{"command", "mount", "before", "after", "unmount", "notify.exec"}, name)
+	k, err := keyNamed(name)
+	return err == nil && k.runs
 }
 
 // IsURL reports whether the setting is a URL, which may hold a secret.
 func (s Setting) IsURL() bool { return s.key.form == address }
 
 // NamesFiles reports whether each of the setting's values is one path.
-func (s Setting) NamesFiles() bool {
-	return s.key.file && !slices.Contains([]string{"exclude", "iexclude", "read-from"}, s.key.name)
-}
+func (s Setting) NamesFiles() bool { return s.key.file && !s.key.compound }
 
 // TakesList reports whether a key's values are written as a list.
 func TakesList(name string) bool {

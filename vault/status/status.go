@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -316,9 +315,6 @@ func (insp *Inspector) weigh(st *Status) {
 	}
 }
 
-// oldPromise is what members up to 1.3 say of a holder that is gone, even if no other node may take its shards.
-const oldPromise = ": its shards will be rebuilt elsewhere"
-
 // holderStatus judges one holder's answer.
 func (insp *Inspector) holderStatus(m *custody.Map, r roll, reports []ledger.AuditReport) HolderStatus {
 	h := HolderStatus{
@@ -329,7 +325,7 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, reports []ledger.Aud
 	h.Scant = r.err == nil && (r.scant() || h.failed)
 	judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors())
 	if h.Known = judged.Missing; ok {
-		h.State, h.Why = judged.State, strings.Replace(judged.Why, oldPromise, "", 1)
+		h.State, h.Why = judged.State, judged.Why
 		if judged.Proof > 0 {
 			h.Proof = ledger.Time(judged.Proof)
 		}

@@ -17,7 +17,6 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
-	"holdfast/snapshot/archiver"
 	"holdfast/snapshot/ignorefile"
 	"holdfast/vault/backuprun"
 )
@@ -120,10 +119,8 @@ func backupConfig(ctx context.Context, a *cli.App, f backupflags.Settings) (back
 	if err := ignorefile.CheckName(f.IgnoreFile); err != nil && f.IgnoreFile != "" {
 		return b, nothing, exit.Usagef("%s: %w; for one file with all patterns, use %s", f.Origin.Name("ignore-file"), err, f.Origin.Name("exclude-file"))
 	}
-	b.Archive = archiver.Options{
-		IgnoreFile: f.IgnoreFile, Listed: listed,
-		Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
-	}
+	b.Archive = f.ArchiveOptions()
+	b.Archive.Listed, b.Archive.Exclude, b.Archive.AsTyped = listed, matcher, asTyped
 	if b.Archive.ReadFrom, err = backupflags.ReadFrom(f.Origin, f.ReadFrom, f.Origin.Dir.Paths(b.Paths)); err != nil {
 		return b, nothing, err
 	}

@@ -3,6 +3,7 @@ package backupflags
 import (
 	"github.com/spf13/pflag"
 
+	"holdfast/cmd/holdfast/cli"
 	"holdfast/vault/backuprun"
 )
 
@@ -12,22 +13,17 @@ type smallChunksFlag struct {
 	isOn bool
 }
 
-func (f *smallChunksFlag) add(fl *pflag.FlagSet) {
-	fl.BoolVar(&f.isOn, "small-chunks", false,
-		"send only what has changed in SQLite files and SQL dumps; on in a store of your own, and =false turns it off")
-	f.flag = fl.Lookup("small-chunks")
+func (f *smallChunksFlag) add(k cli.KeyFlags) {
+	k.Bool(&f.isOn, "small-chunks", false)
+	f.flag = k.Set.Lookup("small-chunks")
 }
 
 // choice returns what the flag says.
 func (f *smallChunksFlag) choice() backuprun.SmallChunks {
-	return smallChunksOf(f.flag.Changed, f.isOn)
-}
-
-func smallChunksOf(isGiven, isOn bool) backuprun.SmallChunks {
 	switch {
-	case !isGiven:
+	case !f.flag.Changed:
 		return backuprun.SmallChunksInOwnStore
-	case isOn:
+	case f.isOn:
 		return backuprun.SmallChunksOn
 	}
 	return backuprun.SmallChunksOff

@@ -92,11 +92,13 @@ func decimalCounts(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		decimalCounts(sub)
 	}
-	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if slices.Contains([]string{"int", "int64", "uint64"}, f.Value.Type()) {
-			f.Value = Decimal{f.Value}
-		}
-	})
+	c.Flags().VisitAll(readAsDecimal)
+}
+
+func readAsDecimal(f *pflag.Flag) {
+	if slices.Contains([]string{"int", "int64", "uint64"}, f.Value.Type()) {
+		f.Value = Decimal{f.Value}
+	}
 }
 
 // Decimal is the value of an integer flag that ignores leading zeros.

@@ -63,7 +63,7 @@ func TestForgetRowsFollowTheirSource(t *testing.T) {
 func TestRepeatedRuleKeepsMost(t *testing.T) {
 	var f deleting.ForgetFlags
 	var fl pflag.FlagSet
-	releasecmd.KeepFlags(&fl, &f.Policy)
+	releasecmd.KeepFlags(cli.KeyFlags{Set: &fl}, &f)
 	err := fl.Parse(strings.Fields("-l 1 -l 9 -l 0 -d unlimited -d 3 -w 3 -w -1 --keep-within 1h --keep-within 3h --keep-within 2h --keep-within-daily 5h --keep-within-daily 1h"))
 	err = errors.Join(err, f.Finish(nil))
 	if p := f.Policy; err != nil || p.Last != 9 || p.Daily != retention.All || p.Weekly != retention.All || p.Within != 3*time.Hour || p.WithinDaily != 5*time.Hour {

@@ -40,10 +40,12 @@ func (f *ForgetFlags) Finish(args []string) error {
 			f.Policy.Tags = append(f.Policy.Tags, []string{retention.Untagged})
 		}
 	}
-	for _, n := range []int{f.Policy.Last, f.Policy.Hourly, f.Policy.Daily, f.Policy.Weekly, f.Policy.Monthly, f.Policy.Yearly} {
-		if n < retention.All {
-			return exit.Usagef("%d is not a valid count of snapshots to keep; -1 keeps all", n)
-		}
+	least := f.Policy.Last
+	for _, r := range f.Policy.Periods() {
+		least = min(least, *r.Count)
+	}
+	if least < retention.All {
+		return exit.Usagef("%d is not a valid count of snapshots to keep; -1 keeps all", least)
 	}
 	filtered := len(f.Filter.Devices)+len(f.Filter.Hosts)+len(f.Filter.Paths)+len(f.Filter.Tags) > 0
 	switch {

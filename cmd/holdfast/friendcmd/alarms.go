@@ -35,7 +35,7 @@ type routesFile struct {
 // saveRoutes replaces the earlier routes, once the new ones have accepted a test.
 func (k *keeping) saveRoutes(ctx context.Context) error {
 	if !k.routes.HasRoute() {
-		if k.has("smtp", "smtp-user", "smtp-password-file", "mail-from", "webhook-secret-file") {
+		if k.has(notify.DetailsOf("mail", "webhook")...) {
 			return exit.Usagef("those flags need a route: add --mail ADDRESS or --webhook URL")
 		}
 		return nil

@@ -3,12 +3,10 @@ package friendcmd
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,29 +14,21 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/health/timeralarm"
 	"holdfast/internal/concern"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/internal/visible"
 	"holdfast/offsite/friend"
 )
 
-func startCommand() remedy.Command { return remedy.Command{"offsite", "keep", "--start"} }
+func startCommand() remedy.Command { return unitkind.Keep.Facts().Install }
 
 // service returns the one service of a home. All its files are in the home, so it starts without the disks.
 func (k *keeping) service() (timer.Service, error) {
-	program, err := unattended.Program()
-	if err != nil {
-		return timer.Service{}, err
-	}
-	h, err := cli.Home()
-	name := fmt.Sprintf("%s%.4x", timeralarm.KeepUnits, sha256.Sum256([]byte(k.home.Dir)))
-	return timer.Service{
-		Name: name, User: os.Geteuid() != 0, Dir: filepath.Join(k.home.Dir, "services", name), What: "holdfast: copies kept for friends",
-		Args: []string{program, "offsite", "keep", "--serve"}, Env: append(unattended.HomeEnv(h), unattended.ShellEnv(true)...), Data: k.home.Dir,
-		Final: []int{exit.Usage.Code},
-	}, err
+	s, err := unattended.ServiceOfHome(unitkind.Keep, k.home.Dir, os.Geteuid() != 0, "offsite", "keep", "--serve")
+	s.Env, s.Final = append(s.Env, unattended.ShellEnv(true)...), []int{exit.Usage.Code}
+	return s, err
 }
 
 // runService serves in the foreground. Ready, if not nil, is called once it listens.
@@ -85,7 +75,7 @@ func (k *keeping) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	planned, err := unattended.PlanService(own, startCommand().String())
+	planned, err := unattended.PlanService(own)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
 )
@@ -33,9 +34,8 @@ jobs; watch and drill read [notify].
   schedule = "daily 03:30"
   keep = { daily = 7, monthly = 12, hold = true }
 
-A job has paths, or a command (a list of words) with stdin-name. Other keys: schedule, tags, mount,
-before, after, unmount, files-from, exclude, iexclude, exclude-file, exclude-caches, exclude-if-present,
-ignore-file, one-file-system, allow-empty, force and metrics-textfile.
+A job has paths, or a command (a list of words) with stdin-name.
+%s
 
 schedule takes times such as "mon-fri 03:30, 15:30", a cron expression, or a list of these.
 keep has forget's rules without "keep-", and hold. notify has the route flags of watch,
@@ -44,7 +44,8 @@ limits and notify may also stand at the top, for all jobs. Relative paths begin 
 
 func ConfigCommand(a *cli.App) *cobra.Command {
 	c := cli.Group(&cobra.Command{
-		Use: "config", Short: "show, check and change the jobs of holdfast.toml", Long: configHelp,
+		Use: "config", Short: "show, check and change the jobs of holdfast.toml",
+		Long:    fmt.Sprintf(configHelp, prose.Wrap("Its keys: "+strings.Join(jobs.PlainKeys(), ", ")+".", 100)),
 		Example: "  holdfast config check\n  holdfast config show --origin",
 	})
 	ConfigFlag(c)

@@ -2,12 +2,12 @@ package jobcmd
 
 import (
 	"context"
-	"strings"
 
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health/timeralarm"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/node"
 )
 
@@ -37,17 +37,12 @@ func (e *examination) timers(ctx context.Context) (stopped []string) {
 
 // restartHint prefers holdfast's own commands, which refuse while the service is needed.
 func restartHint(u timer.Unit) remedy.Remedy {
+	facts := unitkind.Of(u.Name).Facts()
 	switch {
-	case strings.HasPrefix(u.Name, timeralarm.StoreUnits):
-		return remedy.Command{"store", "stop"}.Step()
-	case strings.HasPrefix(u.Name, timeralarm.NodeUnits):
-		return remedy.Stepf("%v, with --dir for a node that is not in its usual folder", remedy.Command{"node", "restart"})
-	case strings.HasPrefix(u.Name, timeralarm.KeepUnits):
-		return remedy.Command{"offsite", "keep", "--start"}.Step()
+	case !facts.Restart.IsZero():
+		return facts.Restart
 	case u.RestartCommand() != "":
 		return remedy.Remedy{Text: u.RestartCommand()}
-	case strings.HasPrefix(u.Name, timeralarm.IPFSUnits):
-		return remedy.Stepf("%v, with the flags that it had", remedy.Command{"ipfs", "service", "install"})
 	}
-	return remedy.Stepf("%v, with the flags that it had", remedy.Command{"s3", "service", "install"})
+	return facts.InstallAgain()
 }

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/jobs"
 )
 
@@ -76,7 +77,7 @@ type timerMessage struct {
 func (timerMessage) MessageType() string { return "timer" }
 
 func listOtherTimers(ctx context.Context, a *cli.App) error {
-	all, err := unattended.Find(ctx, "holdfast-", os.Geteuid() != 0)
+	all, err := unattended.Find(ctx, unitkind.Prefix, os.Geteuid() != 0)
 	for _, t := range all {
 		switch {
 		case !unattended.IsTimer(t.Name):

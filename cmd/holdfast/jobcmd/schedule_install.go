@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/jobs"
 )
 
@@ -88,21 +89,20 @@ func schedulable(a *cli.App, c *cobra.Command, book jobs.Book, all []jobs.Job) (
 }
 
 func checkTimer(f unattended.Flags) timer.Timer {
-	return timer.Timer{
-		Name: CheckUnit(homeSuffix()), User: f.User, At: jobs.Hourly(47).Calendar(),
-		What: "Report failed and missed holdfast jobs", When: "Check holdfast's jobs every hour",
-		Args: []string{"schedule", "check"}, Env: unattended.ShellEnv(true),
-	}
+	t := unitkind.Check.Timer(homeSuffix(), f.User)
+	t.At = jobs.Hourly(47).Calendar()
+	t.Args, t.Env = []string{"schedule", "check"}, unattended.ShellEnv(true)
+	return t
 }
 
 // jobTimer has the cleanup also for a job without an after hook: the file may gain one later.
 func jobTimer(j jobs.Job, f unattended.Flags) timer.Timer {
-	return timer.Timer{
-		Name: JobUnit(j.Name, homeSuffix()), User: f.User, At: j.Schedule.Calendar(),
-		What: "Run the holdfast job " + j.Name, When: "Start the holdfast job " + j.Name + " on schedule",
-		Args: append([]string{"run", j.Name, "--config", j.File}, unattended.WaitArgs(f.Wait)...), Env: unattended.ShellEnv(true),
-		StopLimit: jobs.StopLimit, Cleanup: []string{"run", j.Name, "--config", j.File, "--finish"},
-	}
+	t, run := unitkind.Job.Timer(j.Name+"-"+homeSuffix(), f.User), remedy.Command{"run", j.Name, "--config", j.File}
+	t.What, t.When = t.What+" "+j.Name, t.When+" "+j.Name
+	t.At, t.StopLimit = j.Schedule.Calendar(), jobs.StopLimit
+	t.Args, t.Cleanup = run.With(unattended.WaitArgs(f.Wait)...), run.With("--finish")
+	t.Env = unattended.ShellEnv(true)
+	return t
 }
 
 // InstallJobs changes nothing if the scheduler cannot express one of the schedules.

@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/health/timeralarm"
 	"holdfast/internal/ident"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/jobs"
 )
 
-func JobUnit(name, suffix string) string { return timeralarm.JobUnits + name + "-" + suffix }
+func JobUnit(name, suffix string) string { return unitkind.Job.Name(name + "-" + suffix) }
 
-func CheckUnit(suffix string) string { return timeralarm.CheckUnits + suffix }
+func CheckUnit(suffix string) string { return unitkind.Check.Name(suffix) }
 
 // homeSuffix keeps the timers of two home folders apart. It is the same through any link.
 func homeSuffix() string { return PathSuffix(withoutLinks(os.Getenv(cli.EnvHome))) }

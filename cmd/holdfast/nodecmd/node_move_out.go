@@ -199,7 +199,7 @@ func notesOfMove(s node.Status, t moveTarget) []string {
 
 // warnOfOutsideFiles names the files that node.toml needs, and that a move does not take along.
 func warnOfOutsideFiles(a *cli.App, dir string, c nodeconfig.Config) {
-	for _, path := range []string{c.Roster, c.Notify.PasswordFile, c.Notify.SecretFile} {
+	for _, path := range append(c.Notify.Files(), c.Roster) {
 		if path != "" && !filepath.IsLocal(path) {
 			a.Warn("%s names %s; put that file at the same path on the new machine", filepath.Join(dir, nodeconfig.ConfigName), path)
 		}

@@ -73,9 +73,7 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 
 func defineForget(a *cli.App, c *cobra.Command, f *deleting.ForgetFlags, now *atonce.Flags) (warnRepeated func()) {
 	fl := c.Flags()
-	KeepFlags(fl, &f.Policy)
-	fl.StringArrayVar(&f.Tags, "keep-tag", nil, "keep snapshots with this tag; a,b means both tags")
-	fl.BoolVar(&f.Hold, "hold", false, "protect from automatic expiry what is kept by its time or tag")
+	KeepFlags(cli.KeyFlags{Set: fl}, f)
 	fl.BoolVar(&f.Apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")
 	fl.BoolVar(&f.Prune, "prune", false, "the same as --apply: nodes free the space by themselves")
 	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "only print the list, even with --apply or --prune")

@@ -3,7 +3,6 @@ package releasecmd
 import (
 	"cmp"
 	"context"
-	"time"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
@@ -42,40 +41,16 @@ func forgetOfJob(j jobs.Job, device, hostname string) (f deleting.ForgetFlags, e
 	if err := cli.UnlessEmpty(cli.AddTo(&f.Filter.Hosts))(host); err != nil {
 		return f, cli.KeyError("host", host, err)
 	}
-	for _, rule := range ruleKeys(&f) {
-		if err := cli.ReadKey(j, rule.key, rule.set); err != nil {
+	if err := cli.ReadKeys(j, func(k cli.KeyFlags) { KeepFlags(k, &f) }); err != nil {
+		return f, err
+	}
+	if j.Has("keep.group-by") && j.Value("keep.group-by") == "" { // an empty list means no grouping
+		if f.Policy.By, err = retention.ParseGrouping(""); err != nil {
 			return f, err
 		}
 	}
-	if j.Has("keep.group-by") {
-		list := j.Value("keep.group-by")
-		if f.Policy.By, err = retention.ParseGrouping(list); err != nil {
-			return f, cli.KeyError("keep.group-by", list, err)
-		}
-	}
-	f.Hold = j.IsOn("keep.hold")
 	err = f.Finish(nil)
 	return f, err
-}
-
-// ruleKey is a key of a job's keep table, with what reads its values.
-type ruleKey struct {
-	key string
-	set func(text string) error
-}
-
-func ruleKeys(f *deleting.ForgetFlags) []ruleKey {
-	count := func(n *int) func(string) error { return cli.Decimal{Value: (*keepCount)(n)}.Set }
-	span := func(d *time.Duration) func(string) error { return (*deleting.KeepSpan)(d).Set }
-	addTag := func(text string) error {
-		f.Tags = append(f.Tags, text)
-		return nil
-	}
-	keys := []ruleKey{{"keep.last", count(&f.Policy.Last)}, {"keep.within", cli.UnlessEmpty(span(&f.Policy.Within))}}
-	for _, r := range periodRules(&f.Policy) {
-		keys = append(keys, ruleKey{"keep." + r.name, count(r.count)}, ruleKey{"keep.within-" + r.name, span(r.within)})
-	}
-	return append(keys, ruleKey{"keep.tag", cli.UnlessEmpty(addTag)})
 }
 
 // For returns the rules as they would work under a charter.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -13,32 +12,18 @@ import (
 	"holdfast/snapshot/retention"
 )
 
-// periodRule is the part of a policy that is about hours, days or longer periods.
-type periodRule struct {
-	name, letter, period string
-	count                *int
-	within               *time.Duration
-}
-
-func periodRules(p *retention.Policy) []periodRule {
-	return []periodRule{
-		{"hourly", "H", "hour", &p.Hourly, &p.WithinHourly},
-		{"daily", "d", "day", &p.Daily, &p.WithinDaily},
-		{"weekly", "w", "week", &p.Weekly, &p.WithinWeekly},
-		{"monthly", "m", "month", &p.Monthly, &p.WithinMonthly},
-		{"yearly", "y", "year", &p.Yearly, &p.WithinYearly},
+// KeepFlags binds the keep rules, which a job has in its table keep.
+func KeepFlags(k cli.KeyFlags, f *deleting.ForgetFlags) {
+	p := &f.Policy
+	k.Value((*keepCount)(&p.Last), "keep.last")
+	k.Value((*deleting.KeepSpan)(&p.Within), "keep.within")
+	for _, r := range p.Periods() {
+		k.Value((*keepCount)(r.Count), "keep."+r.Name)
+		k.Value((*deleting.KeepSpan)(r.Within), "keep.within-"+r.Name)
 	}
-}
-
-// KeepFlags are the flags that count periods, and --group-by.
-func KeepFlags(fl *pflag.FlagSet, p *retention.Policy) {
-	fl.VarP((*keepCount)(&p.Last), "keep-last", "l", "keep the last N snapshots; unlimited or -1 keeps all, in every --keep flag that takes a count")
-	fl.Var((*deleting.KeepSpan)(&p.Within), "keep-within", "keep snapshots made within this duration before the newest one: 30d, 6m (months), 2y5m7d")
-	for _, r := range periodRules(p) {
-		fl.VarP((*keepCount)(r.count), "keep-"+r.name, r.letter, "keep the newest of each of the last N "+r.period+"s that have one")
-		fl.Var((*deleting.KeepSpan)(r.within), "keep-within-"+r.name, "keep the newest of each "+r.period+" within this time before the newest snapshot")
-	}
-	fl.VarP(&keepGrouping{by: &p.By}, "group-by", "g", "apply the keep rules separately by host, paths or tags; '' for none; devices always stay apart (default host,paths)")
+	k.Value(&keepGrouping{by: &p.By}, "keep.group-by")
+	k.List(&f.Tags, "keep.tag")
+	k.Bool(&f.Hold, "keep.hold", false)
 }
 
 // givenValues is the value of a flag that notes the different texts which it is given.

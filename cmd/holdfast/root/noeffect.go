@@ -2,10 +2,13 @@ package root
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/notify"
+	"holdfast/vault/jobs"
 )
 
 // warnOfNoEffect gives a command, and those below it, their rules.
@@ -35,17 +38,15 @@ func exceptInUnits(rules []cli.NoEffect, unitFlag string) []cli.NoEffect {
 //
 //nolint:funlen // it is one table
 func noEffectRules() map[string][]cli.NoEffect {
-	const (
-		mailServer = "smtp smtp-user smtp-password-file mail-from"
-		restoring  = "first exclude overwrite overwrite-in-use partial report use-snapshot verify"
-	)
+	const restoring = "first exclude overwrite overwrite-in-use partial report use-snapshot verify"
+	mailServer, robot := strings.Join(notify.DetailsOf("mail"), " "), strings.Join(notify.DetailsOf("webhook"), " ")
 	listing := []cli.NoEffect{
 		{Flags: "human-readable", With: "json", Why: "JSON has sizes in bytes"},
 		{Flags: "human-readable", Without: "long", Why: "only --long shows sizes"},
 	}
 	routes := []cli.NoEffect{
 		{Flags: mailServer, Without: "mail", Why: "it is only for --mail"},
-		{Flags: "webhook-secret-file", Without: "webhook", Why: "it is only for --webhook"},
+		{Flags: robot, Without: "webhook", Why: "it is only for --webhook"},
 	}
 	output := []cli.NoEffect{{Flags: "overwrite", Without: "output", Why: "it is only for --output"}}
 	watching := slices.Concat(routes, []cli.NoEffect{
@@ -58,7 +59,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"backup": {
 			{Flags: "metrics-textfile", With: "dry-run", Why: "a dry run writes no metrics"},
 			{
-				Flags: "exclude iexclude exclude-file iexclude-file exclude-caches exclude-if-present exclude-larger-than ignore-file one-file-system force sqlite without-dump read-concurrency",
+				Flags: strings.Join(jobs.KeysForFiles(), " ") + " iexclude-file exclude-larger-than read-concurrency",
 				With:  "stdin stdin-name from-command stdin-from-command", Why: "a stream is stored as it is",
 			},
 		},
@@ -91,7 +92,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		}},
 		"offsite keep": {
 			{Flags: mailServer, With: "webhook exec", Without: "mail", Why: "it is only for --mail"},
-			{Flags: "webhook-secret-file", With: "mail exec", Without: "webhook", Why: "it is only for --webhook"},
+			{Flags: robot, With: "mail exec", Without: "webhook", Why: "it is only for --webhook"},
 		},
 		"offsite run": {{Flags: "verify read-all", With: "other-branch=show", Why: "--other-branch show only lists backups"}},
 		"recover": {
@@ -119,7 +120,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 			{Flags: "user wait-for-network", With: "no-schedule", Why: "--no-schedule installs no timer"},
 			// These are saved beside any route, and they complete the routes of a lost machine.
 			{Flags: mailServer, With: "yes no-notify", Without: "mail webhook exec resume", Why: "it is only for --mail"},
-			{Flags: "webhook-secret-file", With: "yes no-notify", Without: "mail webhook exec resume", Why: "it is only for --webhook"},
+			{Flags: robot, With: "yes no-notify", Without: "mail webhook exec resume", Why: "it is only for --webhook"},
 		},
 		"snapshots": {
 			{Flags: "last", With: "latest", Why: "--latest gives the number"},

@@ -80,7 +80,7 @@ func serviceInstall(a *cli.App, p protocol) *cobra.Command {
 func serviceOf(p protocol, c gateway.Config, user bool) (timer.Service, error) {
 	program, err := unattended.Program()
 	s := gateway.ServiceOf(c.Home, c.Name, p.name, user)
-	s.What, s.Env = p.title+" gateway of holdfast", unattended.HomeEnv(c.Home)
+	s.Env = unattended.HomeEnv(c.Home)
 	s.Args = []string{program, "serve", p.name, "--vault", c.Name, p.noFirst}
 	s.Final = []int{exit.NoVault.Code, exit.NoRight.Code, exit.Usage.Code, exit.Config.Code}
 	return s, err
@@ -127,7 +127,7 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	if file := unattended.NamedFile(""); file != "" && in.process.notifyFile == "" {
 		own.Args = append(own.Args, "--config="+file)
 	}
-	s, err := unattended.PlanService(own, in.protocol.command("install"))
+	s, err := unattended.PlanService(own)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -13,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/notify"
+	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
@@ -35,15 +37,15 @@ type Mail struct {
 
 // ServerFlags adds the flags that describe the mail server.
 func (m *Mail) ServerFlags(f *pflag.FlagSet) {
-	f.StringVar(&m.server.SMTP, "smtp", "", "mail server as HOST:PORT; TLS on port 465, elsewhere STARTTLS if offered (default: "+notify.DefaultSMTP+")")
-	f.StringVar(&m.server.MailFrom, "mail-from", "", "sender address (default: --smtp-user if that is an address, or holdfast@ this machine)")
-	f.StringVar(&m.server.SMTPUser, "smtp-user", "", "user name for the mail server; needs --smtp-password-file")
-	f.StringVar(&m.server.PasswordFile, "smtp-password-file", "", "file with the password for the mail server; the node keeps a copy")
+	for _, s := range m.server.Details("mail") {
+		usage := s.Usage + prose.Mark(s.Form == notify.FormFile, "; the node keeps a copy") + prose.Mark(s.Default != "", " (default: "+s.Default+")")
+		f.StringVar(s.Text, s.Key, "", usage)
+	}
 }
 
 // NamesServer reports whether one of the ServerFlags was given.
 func (m *Mail) NamesServer() bool {
-	return m.server.SMTP+m.server.MailFrom+m.server.SMTPUser+m.server.PasswordFile != ""
+	return slices.ContainsFunc(m.server.Details("mail"), func(s notify.Setting) bool { return *s.Text != "" })
 }
 
 // Ask has a person give the address and the server. An empty address means no mail.
@@ -69,10 +71,12 @@ func (m *Mail) Over(c notify.Config) notify.Config {
 	if m.server.SMTP != "" && m.server.SMTP != c.SMTP {
 		c.SMTP, c.SMTPUser, c.PasswordFile = m.server.SMTP, "", ""
 	}
-	if m.server.PasswordFile != "" {
-		c.PasswordFile = cli.Absolute(m.server.PasswordFile)
+	given := m.server.In(cli.Absolute("."))
+	for i, s := range given.Details("mail") {
+		kept := c.Details("mail")[i].Text
+		*kept = cmp.Or(*s.Text, *kept)
 	}
-	c.MailFrom, c.SMTPUser, c.MailGuardians = cmp.Or(m.server.MailFrom, c.MailFrom), cmp.Or(m.server.SMTPUser, c.SMTPUser), true
+	c.MailGuardians = true
 	return c
 }
 

@@ -108,7 +108,7 @@ func PlanService(dir string, f unattended.Flags) (s unattended.Service, err erro
 		return s, err
 	}
 	own.Env = unattended.ShellEnv(!own.Provided)
-	return unattended.PlanService(own, "holdfast node service install")
+	return unattended.PlanService(own)
 }
 
 func ServiceOf(dir string, user bool) (timer.Service, error) {

@@ -2,10 +2,7 @@ package thisstore
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,22 +10,15 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 )
 
 // Service returns the service that runs the nodes. All its files are in the home, so it starts without the disks.
 func Service(ofUser bool) (timer.Service, error) {
-	program, err := unattended.Program()
-	if err != nil {
-		return timer.Service{}, err
-	}
-	h, err := cli.Home()
-	home := cli.Absolute(h.Dir)
-	name := fmt.Sprintf("holdfast-store-%.4x", sha256.Sum256([]byte(home)))
-	return timer.Service{
-		Name: name, User: ofUser, Dir: filepath.Join(home, "services", name), What: "holdfast store",
-		Args: []string{program, "store", "run"}, Env: unattended.HomeEnv(h), Data: home,
-		Final: []int{exit.NoVault.Code, exit.Usage.Code},
-	}, err
+	h, _ := cli.Home() // ServiceOfHome reports that
+	s, err := unattended.ServiceOfHome(unitkind.Store, cli.Absolute(h.Dir), ofUser, "store", "run")
+	s.Final = []int{exit.NoVault.Code, exit.Usage.Code}
+	return s, err
 }
 
 // Installed is the store's service in one scheduler.
@@ -71,7 +61,7 @@ func InstallService(ctx context.Context, a *cli.App, f unattended.Flags) (lastin
 	if err != nil {
 		return false, err
 	}
-	planned, err := unattended.PlanService(own, "holdfast setup")
+	planned, err := unattended.PlanService(own)
 	if err != nil {
 		return false, err
 	}

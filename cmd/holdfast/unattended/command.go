@@ -8,13 +8,15 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/vault/local"
 )
 
-// Named returns as much of a timer as finding or removing it takes.
+// Named returns a timer without its times and its command, which is enough to find or remove it.
 func Named(name string, user bool) (timer.Timer, error) {
 	h, err := cli.Home()
-	return timer.Timer{Name: name, User: user, Dir: cli.Absolute(h.Dir)}, err
+	facts := unitkind.Of(name).Facts()
+	return timer.Timer{Name: name, User: user, What: facts.What, When: facts.When, Dir: cli.Absolute(h.Dir)}, err
 }
 
 // AddedByHand returns a test for the lines of a crontab that a person has added where there was no systemd.

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/timeralarm"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/node/nodehost"
 )
 
@@ -48,7 +49,7 @@ func repairOf(u timer.Unit, faults []timer.Fault, program string) Repair {
 	}
 	cannotStart := has(timer.ProgramGone, timer.ProgramBarred, timer.StartFailed)
 	r := Repair{Unit: u, Next: u.Program, Broken: cannotStart || has(timer.TurnedOff) || u.Service && has(timer.Unlisted)}
-	mayHaveAccount := !u.User && strings.HasPrefix(u.Name, timeralarm.NodeUnits)
+	mayHaveAccount := !u.User && unitkind.Of(u.Name) == unitkind.Node
 	mayBeBarred := mayHaveAccount && !isPublic(program)
 	if cannotStart || !mayBeBarred && supersedes(program, u.Program) {
 		r.Next = program

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/health/timeralarm"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 )
 
 func TestAWorkingNodeGetsNoProgramThatItsAccountCannotStart(t *testing.T) {
@@ -18,9 +18,9 @@ func TestAWorkingNodeGetsNoProgramThatItsAccountCannotStart(t *testing.T) {
 	if err := os.WriteFile(old, []byte("old"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	machinesNode := timer.Unit{Name: timeralarm.NodeUnits + "1", Program: old}
-	usersNode := timer.Unit{Name: timeralarm.NodeUnits + "2", Program: old, User: true}
-	job := timer.Unit{Name: timeralarm.JobUnits + "shop-1", Program: old}
+	machinesNode := timer.Unit{Name: unitkind.Node.Name("") + "1", Program: old}
+	usersNode := timer.Unit{Name: unitkind.Node.Name("") + "2", Program: old, User: true}
+	job := timer.Unit{Name: unitkind.Job.Name("") + "shop-1", Program: old}
 	for _, c := range []struct {
 		unit          timer.Unit
 		faults        []timer.Fault

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 )
 
 // Steps are what an installation needs to know of a service's command. Their errors name the next step.
@@ -98,7 +99,8 @@ func (r *replacement) install(ctx context.Context, program []byte) error {
 		}
 	}
 	if s.source != "" {
-		r.a.WarnAs(messages.WarnTemporaryProgram, "%s is in a temporary folder, so the service runs a copy of it; to upgrade, run %s with the new program", s.source, s.install)
+		r.a.WarnAs(messages.WarnTemporaryProgram, "%s is in a temporary folder, so the service runs a copy of it; to upgrade, run %s with the new program",
+			s.source, unitkind.Of(s.Name).Facts().Install.String())
 	}
 	r.installed = true
 	err := r.with.InstallService(ctx, s.Service)

@@ -24,15 +24,26 @@ const EnvConfig = jobs.EnvConfig
 
 // RouteFlags adds the flags that have the names of the keys of [notify].
 func RouteFlags(c *cobra.Command, t *notify.Config) {
-	f := c.Flags()
-	f.StringVar(&t.Exec, "exec", "", "shell command to run for each event")
-	f.StringVar(&t.Webhook, "webhook", "", "URL of a chat service's webhook, or any other to which each event is sent as JSON")
-	f.StringVar(&t.SecretFile, "webhook-secret-file", "", "file with the signing secret of a DingTalk or Feishu robot")
-	f.StringSliceVar(&t.Mail, "mail", nil, "mail address to notify; can be repeated")
-	f.StringVar(&t.SMTP, "smtp", notify.DefaultSMTP, "mail server as HOST:PORT; TLS on port 465, elsewhere STARTTLS if offered")
-	f.StringVar(&t.MailFrom, "mail-from", "", "sender address (default: --smtp-user if that is an address, or holdfast@ this machine)")
-	f.StringVar(&t.SMTPUser, "smtp-user", "", "user name for the mail server; needs --smtp-password-file")
-	f.StringVar(&t.PasswordFile, "smtp-password-file", "", "file with the password for the mail server")
+	for _, s := range t.Settings() {
+		switch {
+		case s.Route == "":
+		case s.Form == notify.FormAddresses:
+			c.Flags().StringSliceVar(&t.Mail, s.Key, nil, s.Usage)
+		default:
+			c.Flags().StringVar(s.Text, s.Key, s.Default, s.Usage)
+		}
+	}
+}
+
+// RouteArgs is the reverse of RouteFlags, for a command that starts in another folder.
+func RouteArgs(t notify.Config) (args []string) {
+	t = t.WithoutUnused().In(cli.Absolute(".")) // each run would warn of unused flags
+	for _, s := range t.Settings() {
+		for _, value := range t.Values(s) {
+			args = append(args, "--"+s.Key, value)
+		}
+	}
+	return args
 }
 
 // ShellFor runs the commands of a file's [notify] tables; without a file, in the current folder.

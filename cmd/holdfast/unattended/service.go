@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/node/nodehost"
 )
 
@@ -21,8 +22,7 @@ const serviceWait = 2 * time.Minute
 // Service is a service as it will be installed.
 type Service struct {
 	timer.Service
-	source  string // this program, if the service needs a copy of it
-	install string // the command that installs it
+	source string // this program, if the service needs a copy of it
 }
 
 // ChooseForService is Choose for a service.
@@ -33,9 +33,9 @@ func (f *Flags) ChooseForService(ctx context.Context) error {
 	return f.Choose(ctx)
 }
 
-// PlanService lets a service run a copy of a program that may be gone after a reboot. Install is the command that installs it.
-func PlanService(s timer.Service, install string) (Service, error) {
-	planned := Service{Service: s, install: install}
+// PlanService lets a service run a copy of a program that may be gone after a reboot.
+func PlanService(s timer.Service) (Service, error) {
+	planned := Service{Service: s}
 	if !nodehost.IsTemporary(s.Args[0]) {
 		return planned, nil
 	}
@@ -97,4 +97,16 @@ func RemoveProgramCopy(s timer.Service) {
 
 func programCopy(s timer.Service) string {
 	return filepath.Join(s.Dir, filepath.Base(s.Args[0]))
+}
+
+// ServiceOfHome returns the one service of a kind that this machine's home has. It starts without any other disk.
+func ServiceOfHome(kind unitkind.Kind, folder string, ofUser bool, args ...string) (timer.Service, error) {
+	program, err := Program()
+	if err != nil {
+		return timer.Service{}, err
+	}
+	h, err := cli.Home()
+	s := kind.Service(folder, folder, ofUser)
+	s.Args, s.Env = append([]string{program}, args...), HomeEnv(h)
+	return s, err
 }

@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
+	"holdfast/internal/unitkind"
 	"holdfast/ledger"
 	"holdfast/recovery/drill"
 	"holdfast/vault/drillbook"
@@ -35,7 +36,7 @@ const (
 )
 
 func drillTimer(d drill.Drill, user bool) (timer.Timer, error) {
-	t, err := unattended.Named(unattended.DrillUnits+d.Profile.Vault.Hex()[:16], user)
+	t, err := unattended.Named(unitkind.Drill.Name(d.Profile.Vault.Hex()[:16]), user)
 	t.Former = unattended.AddedByHand(t.Dir, "drill --quiet --vault", func(args []string) bool {
 		return len(args) > 1 && slices.Equal(args[:2], []string{d.Profile.Name, "--schedule"})
 	})
@@ -99,7 +100,7 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 	if err != nil {
 		return err
 	}
-	t.Every, t.What, t.When = drillTick, "Test that a holdfast vault can be restored", "Start a holdfast drill when it is due"
+	t.Every = drillTick
 	t.Args, t.Env = append(drillArgs(a, d, f), unattended.WaitArgs(min(with.Wait, drillTick/2))...), unattended.ShellEnv(true)
 	unattended.WarnUnkept(a, f.command)
 	if with.Dry {

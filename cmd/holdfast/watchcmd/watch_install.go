@@ -15,19 +15,19 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/ident"
-	"holdfast/internal/notify"
 	"holdfast/internal/pace"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
+	"holdfast/internal/unitkind"
 	"holdfast/p2p/poll"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 	"holdfast/vault/visit"
 )
 
-func watchUnit(id ident.CID) string { return unattended.WatchUnits + id.Hex()[:16] }
+func watchUnit(id ident.CID) string { return unitkind.Watch.Name(id.Hex()[:16]) }
 
 func watchTimer(name string, user bool) (timer.Timer, error) {
 	t, err := unattended.Named(name, user)
@@ -76,7 +76,7 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 	}
 	f.every = with.Scheduler.Interval(f.every)
 	wait := min(with.Wait, f.every/2) // cron would start the next check beside a waiting one
-	t.Every, t.What, t.When = f.every, "Forward the news of a holdfast vault", "Check a holdfast vault for news regularly"
+	t.Every = f.every
 	t.Args = slices.Concat([]string{"watch", "--once", "--vault", w.vault.String()}, WatchArgs(f), unattended.WaitArgs(wait))
 	t.Env = unattended.ShellEnv(f.Tell.Exec != "" || !f.Tell.HasRoute()) // [notify] may name a command
 	if with.Dry {
@@ -127,7 +127,7 @@ func watchRemove(a *cli.App) *cobra.Command {
 }
 
 func removeWatch(ctx context.Context, a *cli.App, user bool) error {
-	prefix := unattended.WatchUnits
+	prefix := unitkind.Watch.Name("")
 	if a.VaultRef() != "" {
 		id, err := access.VaultID(a)
 		if err != nil {
@@ -188,15 +188,11 @@ func reminderWindow(ctx context.Context, a *cli.App, place access.PlaceFlags) (t
 
 // WatchArgs gives the flags again, as they were typed.
 func WatchArgs(f WatchFlags) (args []string) {
-	f.Tell = withoutUnused(f.Tell)
-	for _, one := range []struct{ flag, value string }{
-		{"--network", f.Place.Network}, {"--exec", fromHere(f.Tell.Exec)}, {"--webhook", f.Tell.Webhook}, {"--webhook-secret-file", cli.Absolute(f.Tell.SecretFile)},
-		{"--smtp", f.Tell.SMTP}, {"--mail-from", f.Tell.MailFrom}, {"--smtp-user", f.Tell.SMTPUser}, {"--smtp-password-file", cli.Absolute(f.Tell.PasswordFile)},
-	} {
-		if one.value != "" {
-			args = append(args, one.flag, one.value)
-		}
+	if f.Place.Network != "" {
+		args = append(args, "--network", f.Place.Network)
 	}
+	f.Tell.Exec = fromHere(f.Tell.Exec)
+	args = append(args, unattended.RouteArgs(f.Tell)...)
 	for _, at := range f.Place.Bootstrap {
 		plain := typed.Plain(at)
 		if plain == "" {
@@ -207,22 +203,8 @@ func WatchArgs(f WatchFlags) (args []string) {
 		}
 		args = append(args, "--bootstrap", at)
 	}
-	for _, who := range f.Tell.Mail {
-		args = append(args, "--mail", who)
-	}
 	if !f.Tell.HasRoute() {
 		args = append(args, f.config.args()...)
 	}
 	return args
-}
-
-// withoutUnused drops the settings of routes that are not chosen, about which each run would warn.
-func withoutUnused(t notify.Config) notify.Config {
-	if len(t.Mail) == 0 {
-		t.SMTP, t.MailFrom, t.SMTPUser, t.PasswordFile = "", "", "", ""
-	}
-	if t.Webhook == "" {
-		t.SecretFile = ""
-	}
-	return t
 }

@@ -1,7 +1,6 @@
 package mounts
 
 import (
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -27,10 +26,9 @@ func points(take func(source, kind string) bool) (all []string) {
 	case "darwin":
 		all, _ = filepath.Glob("/Volumes/*") // the pattern is valid
 	default:
-		table, _ := os.ReadFile("/proc/self/mounts") // without it no mount is known
-		for line := range strings.Lines(string(table)) {
-			if fields := strings.Fields(line); len(fields) > 2 && take(fields[0], fields[2]) {
-				all = append(all, unescape(fields[1]))
+		for _, m := range readTable() {
+			if take(m.source, m.kind) {
+				all = append(all, m.point)
 			}
 		}
 	}
