@@ -81,7 +81,7 @@ func (c condition) faults() map[concern.Kind][]concern.Concern {
 }
 
 func (c condition) unwritable() concern.Concern {
-	cause := causeIn(c.OwnStore, failure.Reword(c.Why, c.Trouble), c.Trouble)
+	cause := causeIn(c.OwnStore && !c.Full, failure.Reword(c.Why, c.Trouble), c.Trouble)
 	one := concern.Concern{
 		Kind: bucketview.GatewayUnwritable, Severity: concern.Critical,
 		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), cause),

@@ -15,6 +15,7 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
+	"holdfast/internal/dev/jargon"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
@@ -167,7 +168,7 @@ func TestTheOwnerOfAFullStoreReadsOfHisDisks(t *testing.T) {
 		chores, _ := (&chore{store: situation.Store{Alone: true}}).judge(table.ErrFull)
 		for _, one := range []concern.Concern{c.full(), c.uncommitted(), chores[0]} {
 			text := strings.Join([]string{one.Subject, one.Next, state.Fullness(), state.Shortage()}, "; ")
-			if situation.SpeaksOfNetwork(text) || !strings.Contains(one.Next, "holdfast store add") {
+			if jargon.SpeaksOfNetwork(text) || !strings.Contains(one.Next, "holdfast store add") {
 				t.Errorf("%+v: %s", state, text)
 			}
 		}
@@ -180,7 +181,7 @@ func TestTheOwnerOfASilentStoreReadsOfHisDisks(t *testing.T) {
 		c := condition{Status: Status{Stats: tablestore.Stats{State: state, Trouble: trouble}}}
 		chores, _ := (&chore{store: situation.Store{Alone: true}, failed: true}).judge(table.ErrUnavailable)
 		for _, one := range []concern.Concern{c.unwritable(), chores[0]} {
-			if situation.SpeaksOfNetwork(one.Subject+"; "+one.Next) || !strings.Contains(one.Next, "disks") {
+			if jargon.SpeaksOfNetwork(one.Subject+"; "+one.Next) || !strings.Contains(one.Next, "disks") {
 				t.Errorf("with %v: %+v", trouble, one)
 			}
 		}

@@ -97,7 +97,7 @@ func isFull(err error) bool {
 // causeIn is brief, but spares the owner of a store the nodes that do not answer. Err may be nil.
 func causeIn(ownStore bool, cause string, err error) string {
 	isSilence := err == nil || mayPass(err) && !denial.In(err) && !errors.As(err, new(*tablestore.UnheardError))
-	if ownStore && isSilence && situation.SpeaksOfNetwork(cause) {
+	if ownStore && isSilence {
 		return "the store does not answer, or lacks a disk"
 	}
 	return brief(cause)

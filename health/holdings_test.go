@@ -11,6 +11,7 @@ import (
 	"holdfast/health/lossalarm"
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
+	"holdfast/internal/dev/jargon"
 	"holdfast/placement/holdings"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/status"
@@ -83,7 +84,7 @@ func TestASecondMachineOfALoneOwnerAsksNoOperators(t *testing.T) {
 	f := health.Facts{Store: situation.Store{Elsewhere: true}}
 	for _, kind := range []status.StepKind{status.StepMakeRoom, status.StepMoreSpace, status.StepAskOperators} {
 		text := f.PlanFor(status.Step{Kind: kind, Names: []string{"seat-3"}})
-		if situation.SpeaksOfNetwork(text.String()) || !strings.Contains(text.String(), "on the store's machine") {
+		if jargon.SpeaksOfNetwork(text.String()) || !strings.Contains(text.String(), "on the store's machine") {
 			t.Errorf("%s: %s", kind, text)
 		}
 	}

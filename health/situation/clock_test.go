@@ -1,10 +1,14 @@
 package situation
 
-import "testing"
+import (
+	"testing"
+
+	"holdfast/internal/dev/jargon"
+)
 
 func TestALoneOwnerMendsHisOwnClock(t *testing.T) {
 	for _, store := range []Store{{Alone: true}, {Elsewhere: true}} {
-		if plan := store.MendClock(); len(plan) == 0 || SpeaksOfNetwork(plan.String()) {
+		if plan := store.MendClock(); len(plan) == 0 || jargon.SpeaksOfNetwork(plan.String()) {
 			t.Errorf("%+v: %q", store, plan)
 		}
 	}

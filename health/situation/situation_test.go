@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"holdfast/internal/dev/jargon"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/diskfault"
@@ -79,7 +80,7 @@ func TestEachFaultHasItsCauseAndStep(t *testing.T) {
 		s := Of(home, ch)
 		said := fmt.Sprint(s.Cause(), "; ", s.Next())
 		namesAll := strings.Contains(s.Cause(), c.cause) && strings.Contains(s.Cause(), l.Folders[1].Path) && strings.Contains(s.Next().String(), c.next)
-		if !namesAll || SpeaksOfNetwork(said) {
+		if !namesAll || jargon.SpeaksOfNetwork(said) {
 			t.Errorf("%q, and not %q with %q", said, c.cause, c.next)
 		}
 	}

@@ -113,7 +113,7 @@ func benchCommand(a *cli.App) *cobra.Command {
 	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots in the parts 'many' and 'aged'")
 	cli.SizeFlag(f, &lineSize, "line-size", benchLineSize, "size of the file that is backed up over the emulated line")
 	f.IntVar(&config.Grown, "grown", benchGrown, "number of backups over which the tree of the part 'grown' grows")
-	cli.SpanFlag(c, &config.RoundTrip, "round-trip", benchRoundTrip, "round trip of the nearer emulated line; the other has twice as much")
+	cli.SpanFlag(c.Flags(), &config.RoundTrip, "round-trip", benchRoundTrip, "round trip of the nearer emulated line; the other has twice as much")
 	f.IntVar(&config.Keys, "keys", benchKeys, "number of keys in the largest bucket of the part 's3-keys'")
 	f.IntVar(&config.Nodes, "nodes", 8, "number of nodes, each of its own operator")
 	f.StringSliceVar(&only, "only", nil, "run only these parts (default: all): "+partNames())

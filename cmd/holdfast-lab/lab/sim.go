@@ -71,13 +71,13 @@ func simHarms(c *cobra.Command, config *sim.Config) {
 	fl.Float64Var(&config.VersionShare, "version-share", config.VersionShare, "share of the operators who run that version then")
 	fl.Float64Var(&config.Rot, "rot", config.Rot, "chance that a shard is damaged in a year, alone")
 	fl.Float64Var(&config.Offline, "offline", config.Offline, "share of the time that a node is away")
-	cli.SpanFlag(c, &config.Outage, "outage", config.Outage, "mean length of an absence")
+	cli.SpanFlag(c.Flags(), &config.Outage, "outage", config.Outage, "mean length of an absence")
 }
 
 func simCare(c *cobra.Command, config *sim.Config, f *simFlags) {
 	fl := c.Flags()
-	cli.SpanFlag(c, &config.Grace, "grace", config.Grace, "absence after which shards are rebuilt")
-	cli.SpanFlag(c, &config.Replace, "replace", config.Replace, "time until a new node takes the place of a lost one; 0: never")
+	cli.SpanFlag(c.Flags(), &config.Grace, "grace", config.Grace, "absence after which shards are rebuilt")
+	cli.SpanFlag(c.Flags(), &config.Replace, "replace", config.Replace, "time until a new node takes the place of a lost one; 0: never")
 	cli.DiskRateFlag(fl, &f.repairRate, "repair-rate", "64MiB", "bytes a second that a member reads and writes for repair; 0: no repair")
 }
 

@@ -41,7 +41,7 @@ func soakCommand(a *cli.App) *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&config.Dir, "dir", "", "an empty folder for the network and the test data (default: a temporary one)")
-	cli.SpanFlag(c, &config.Duration, "duration", time.Minute, "how long to inject faults before the final restore, such as 10m")
+	cli.SpanFlag(c.Flags(), &config.Duration, "duration", time.Minute, "how long to inject faults before the final restore, such as 10m")
 	f.Uint64Var(&config.Seed, "seed", 0, "random seed (default: a new one for each run)")
 	return c
 }

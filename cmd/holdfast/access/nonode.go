@@ -13,7 +13,7 @@ import (
 // network mend, needs a machine that has the vault already.
 func WithBootstrapHint(err error) error {
 	reachedNone := errors.Is(err, poll.ErrNetwork) || errors.Is(err, p2p.ErrUnreachable)
-	if !reachedNone || errors.As(err, new(exit.Hinted)) || exit.Explain(err).Exit != exit.Network {
+	if !reachedNone || errors.As(err, new(remedy.Error)) || exit.Explain(err).Exit != exit.Network {
 		return err
 	}
 	return exit.WithRemedy(err, exit.Network,

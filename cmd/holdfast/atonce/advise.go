@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -51,7 +52,7 @@ func AdviseAfterCompact(ctx context.Context, a *cli.App, s *vault.Session, kitFi
 func (v *adviser) advise(ctx context.Context) bool {
 	a := v.app
 	isUnread := a.Quiet || a.JSON
-	if isUnread || !cli.NeedsNoWait(v.session) {
+	if isUnread || !diagnosis.NeedsNoWait(v.session) {
 		return false
 	}
 	for _, step := range []func(context.Context) (bool, error){v.waste, v.requested, v.tooLargeToSearch, v.repackable, v.largeFile} {

@@ -18,7 +18,7 @@ func ForJob(ctx context.Context, outer *cli.App, j jobs.Job, dryRun bool) error 
 	if dryRun {
 		f.DryRun, a.Verbose = true, outer.Verbose
 	}
-	return a.Advised(cli.StandIn(ctx, "backup"), runBackup(ctx, a, f))
+	return a.Advised(ctx, "backup", runBackup(ctx, a, f))
 }
 
 // CheckJob checks the keys of a job's backup. It does not open the vault.

@@ -24,7 +24,7 @@ func printBackup(a *cli.App, b backuprun.Backup, r backuprun.Result, took time.D
 		if m.BytesBuilt > 0 {
 			a.Printf("the %s built another %s of redundancy\n", a.OutTerms("nodes", "store"), prose.FormatSize(m.BytesBuilt))
 		}
-		a.Printf("%v\n", plainlyDurable(d, a.UsesStore()))
+		a.Printf("%v\n", plainlyDurable(d, a.Diagnosis().UsesStore()))
 	} else { // scripts read these lines
 		a.Printf("snapshot %s  %s  %s  new %s  stored %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSize(s.Added), prose.FormatSize(s.Stored), prose.FormatSpan(took))
 		a.Printf("%s; %d of %d members have the certificate\n", durableText(d), r.Final.Acks, r.Final.Members)

@@ -40,8 +40,8 @@ func waysToRoom(s *vault.Session, later compact.Later) (why string, _ remedy.Pla
 		return "the nodes keep their last room for others", remedy.Plan{{
 			Kind: situation.AllowVault, Command: remedy.Command{"node", "allow", s.Replica.Vault().String()},
 			Text: unless + "ask the operators to let this vault use that room",
-		}, situation.MoreSpace(exit.AskForSpace, "or ask them for more space", "SIZE")}
+		}, situation.MoreSpace(situation.AskForSpace, "or ask them for more space", "SIZE")}
 	}
-	more := situation.MoreSpace(exit.AskForSpace, unless+"ask the operators for a larger quota or more space", "SIZE")
+	more := situation.MoreSpace(situation.AskForSpace, unless+"ask the operators for a larger quota or more space", "SIZE")
 	return "the nodes have too little room for this vault", remedy.Plan{more}
 }

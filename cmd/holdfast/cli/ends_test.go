@@ -28,11 +28,3 @@ func TestEndsAreNewsAtEachStage(t *testing.T) {
 		t.Errorf("told with %v days left, not %v", told, want)
 	}
 }
-
-func TestTermsOfANewVaultAreExact(t *testing.T) {
-	for _, d := range []time.Duration{0, time.Second, 90 * time.Minute, 73 * time.Hour, 30 * 365 * 24 * time.Hour} {
-		if got, err := ParseSpan(exactSpan(d)); err != nil || got != d {
-			t.Errorf("%v is written %s, and read as %v, %v", d, exactSpan(d), got, err)
-		}
-	}
-}

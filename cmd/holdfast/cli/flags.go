@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/internal/typed"
 )
@@ -25,9 +26,9 @@ func (s *Span) Set(text string) error {
 }
 
 // SpanFlag adds a flag for a duration to a command.
-func SpanFlag(c *cobra.Command, p *time.Duration, name string, value time.Duration, usage string) {
+func SpanFlag(fl *pflag.FlagSet, p *time.Duration, name string, value time.Duration, usage string) {
 	*p = value
-	c.Flags().Var((*Span)(p), name, usage)
+	fl.Var((*Span)(p), name, usage)
 }
 
 // Loudness is the flag -q. Given twice it silences the results of a job as well.

@@ -72,7 +72,7 @@ func (a *App) FlagError(err error) error {
 	if at := slices.Index(a.Args, "--json"); at >= 0 && !slices.Contains(a.Args[:at], "--") {
 		a.JSON = true
 	}
-	if isAny(err, typed.ErrSize, typed.ErrDuration) {
+	if errors.Is(err, typed.ErrSize) || errors.Is(err, typed.ErrDuration) {
 		return exit.Usagef("--%s: %v", invalid.GetFlag().Name, invalid.Unwrap())
 	}
 	return exit.UsageError(err)

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
 	"holdfast/node/nodehost"
+	"holdfast/recovery/settings"
 	"holdfast/vault/local"
 )
 
@@ -203,4 +204,14 @@ func (h *HintFlags) typed(name string, paths ...string) []flagValue {
 		return []flagValue{{name, f.Value.String()}}
 	}
 	return nil
+}
+
+// NoteKit keeps the copies that a kit names.
+func (h *HintFlags) NoteKit(k local.Kit) {
+	h.change(func() { h.told.Kit = local.Kit{Vault: k.Vault, Copies: k.Copies} })
+}
+
+// NoteSettings keeps settings that were read without a profile.
+func (h *HintFlags) NoteSettings(machines []settings.Machine) {
+	h.change(func() { h.told.Machines = machines })
 }

@@ -8,36 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
-	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
-	"holdfast/ledger"
-	"holdfast/vault"
-	"holdfast/vault/charters"
 	"holdfast/vault/deletion/requests"
 	"holdfast/vault/status"
 )
-
-// withinRules adds what must come first to a failure whose advice is a replacement that the vault would refuse.
-// The tables of hints know no vault.
-func withinRules(s *vault.Session, err error) error {
-	var failing []ident.PublicKey
-	for _, answer := range s.Replica.Heard() {
-		if answer.Err != nil {
-			failing = append(failing, answer.Member.Node)
-		}
-	}
-	if !charters.RefusesReplacement(s.Replica.Chain(), failing, s.Replica.Options.Now()) {
-		return err
-	}
-	return exit.WithRemedy(err, exit.Explain(err).Exit, append(exit.PlanOf(err), remedy.Stepf("but such a replacement %v", charters.NeedsGuardians()))...)
-}
-
-// advisesReplacement reports whether the remedy for a cause is to replace an operator.
-func advisesReplacement(err error) bool {
-	return isAny(err, charters.ErrNoneRenewed, charters.ErrNotRenewed, charters.ErrTaken) && !isAny(err, charters.ErrOldServer)
-}
 
 // OrReplace is exit.WithHint for a hint that ends with the command that replaces an operator.
 func OrReplace(err error, kind exit.Kind, text string) error {
@@ -53,23 +30,18 @@ func (h *HintFlags) ownersFlags(c *cobra.Command, line remedy.Command) []flagVal
 	return nil
 }
 
-// NeedsNoWait reports whether a vault is its owner's alone, as far as its charter shows. The seats decide by their keys.
-func NeedsNoWait(s *vault.Session) bool {
-	return needsNoWait(situation.Of(s.Replica.Home.Dir, s.Replica.Charter()), s.Replica.Charter())
-}
-
-func needsNoWait(store situation.Store, ch ledger.Charter) bool {
-	return store.Alone && len(ch.Guardians) == 0 && ch.Operators() == len(ch.Members)
-}
-
-// withNowHint names --now to such an owner, if a command that has the flag ends with a request that waits, or would wait.
-func (a *App) withNowHint(c *cobra.Command, s *vault.Session, err error) error {
+// withNowHint names --now to the sole owner of a store, if a command that has the flag ends with a request that waits, or would wait.
+func (a *App) withNowHint(c *cobra.Command, err error) error {
+	s := a.lastVault.Load()
+	if s == nil || c.Context().Err() != nil {
+		return err
+	}
 	flags := c.Flags()
-	hasNow := c.HasParent() && flags.Lookup("now") != nil // a job's stand-in has no parent
+	hasNow := flags.Lookup("now") != nil
 	excludesNow := slices.ContainsFunc([]string{"now", "hold", "follow-network", "guardian", "add-guardian", "replace-guardian"}, flags.Changed)
 	waits := errors.As(err, new(Waiting)) || errors.Is(err, requests.ErrNeedsOwner)
 	applies := hasNow && !excludesNow
-	if applies && waits && NeedsNoWait(s) {
+	if applies && waits && diagnosis.NeedsNoWait(s) {
 		return MoreHint{err, remedy.Stepf("the disks are your own, so --now does it today: %v", withNow(a.Args))}
 	}
 	return err
@@ -77,7 +49,7 @@ func (a *App) withNowHint(c *cobra.Command, s *vault.Session, err error) error {
 
 // SayNow names --now to such an owner, after the preview of a deletion.
 func (a *App) SayNow() {
-	if s := a.lastVault.Load(); s != nil && NeedsNoWait(s) {
+	if s := a.lastVault.Load(); s != nil && diagnosis.NeedsNoWait(s) {
 		a.Say("or, to have the space today and without undo: %v", withNow(a.Args))
 	}
 }

@@ -215,3 +215,8 @@ func (a *App) HintsForDevice(s *vault.Session) {
 		a.Hints.NeedWords(false)
 	}
 }
+
+// AnsweringAddress returns where this machine reaches a member that has answered.
+func AnsweringAddress(s *vault.Session) string {
+	return append(s.Replica.AnsweringAddrs(), "ADDR")[0]
+}

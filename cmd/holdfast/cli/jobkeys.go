@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/csv"
+	"errors"
 	"strings"
 
 	"holdfast/cmd/holdfast/exit"
@@ -28,7 +29,7 @@ func ReadKey(j jobs.Job, key string, set func(text string) error) error {
 
 // KeyError is FlagError for the value of a job's key.
 func KeyError(key, text string, err error) error {
-	if isAny(err, typed.ErrSize, typed.ErrDuration) { // these quote the value themselves
+	if errors.Is(err, typed.ErrSize) || errors.Is(err, typed.ErrDuration) { // these quote the value themselves
 		return exit.Usagef("%s: %v", key, err)
 	}
 	return exit.Usagef("%s: %q is not valid: %v", key, text, err)

@@ -20,7 +20,7 @@ var ErrNoBucket = errors.New("no bucket")
 
 // withOldVaults adds the pointer to the error of a command that has not found something, and warns after any search of the past.
 func (a *App) withOldVaults(c *cobra.Command, err error) error {
-	isAbsent := isAny(err, snapshot.ErrNotFound, catalog.ErrNoSnapshot, ErrNoBucket)
+	isAbsent := errors.Is(err, snapshot.ErrNotFound) || errors.Is(err, catalog.ErrNoSnapshot) || errors.Is(err, ErrNoBucket)
 	flags := c.Flags()
 	switch {
 	case c.Context().Err() != nil:

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"holdfast/app/diagnosis"
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
@@ -103,10 +104,15 @@ func (a *App) WarnAs(kind messages.WarningKind, format string, args ...any) {
 		a.EmitErr(messages.Warning{Kind: kind, Message: a.Sprintf(format, args...)})
 		return
 	}
+	for i, arg := range args {
+		if err, ok := arg.(error); ok {
+			args[i] = a.Diagnosis().InFolders(err)
+		}
+	}
 	text := a.Sprintf(format, args...)
 	for _, arg := range args {
 		if err, ok := arg.(error); ok {
-			text = a.reword(a.withoutNodes(text, err), err)
+			text = a.reword(text, err)
 		}
 	}
 	a.Tell("warning: " + failure.Shorten(prose.OneLine(text), 400))
@@ -149,7 +155,7 @@ func (a *App) Fail(err error) int {
 	}
 	e.Hint = e.Hint.Each(a.Hints.Complete)
 	hint := e.Hint.String()
-	var stuck StuckError
+	var stuck diagnosis.StuckError
 	isStuck := errors.As(err, &stuck)
 	if a.JSON {
 		a.EmitErr(messages.Failure{

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault/failure"
@@ -83,7 +84,7 @@ func (a *App) reword(message string, err error) string {
 // hintForDisks returns the hint of an error. The owner of a store is sent to his disks, where others wait for nodes.
 func (a *App) hintForDisks(err error) remedy.Plan {
 	plan := exit.PlanOf(err)
-	at := slices.IndexFunc(plan, func(r remedy.Remedy) bool { return r.Kind == exit.NodesReturn || r.Kind == exit.AwaitQuorum })
+	at := slices.IndexFunc(plan, func(r remedy.Remedy) bool { return r.Kind == situation.NodesReturn || r.Kind == exit.AwaitQuorum })
 	if at < 0 || !a.ErrHidesNetwork() {
 		return exit.Explain(err).Hint
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -102,7 +103,7 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 	}
 	if errors.Is(err, requests.ErrNeedsOwner) {
 		return exit.WithRemedy(needsWords{err}, exit.NoRight, remedy.Stepf("add --phrase-file KIT, which starts the cooling-off period"),
-			HintAppoint().After("for a nightly job, ").OnlyIf(!cli.NeedsNoWait(s)))
+			HintAppoint().After("for a nightly job, ").OnlyIf(!diagnosis.NeedsNoWait(s)))
 	}
 	if errors.Is(err, requests.ErrHeld) {
 		return exit.WithRemedy(err, exit.Forbidden, remedy.Stepf("nothing can delete it before then; %v shows all holds", remedy.Command{"hold", "list"}))

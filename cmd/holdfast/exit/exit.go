@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"holdfast/health/situation"
 	"holdfast/internal/errkind"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
@@ -55,14 +56,25 @@ func All() []Kind {
 }
 
 // kindOf returns the exit for the kind that an error carries. One without a kind has failed.
-func kindOf(err error) Kind {
-	kind := errkind.Of(err)
+func kindOf(err error) Kind { return exitOf(errkind.Of(err)) }
+
+func exitOf(kind errkind.Kind) Kind {
 	for _, e := range All() {
 		if kind != errkind.None && e.Code == kind.Code {
 			return e
 		}
 	}
 	return Failed
+}
+
+// ofErrors is the inverse of exitOf. Of several kinds with one code, it returns the first.
+func (k Kind) ofErrors() errkind.Kind {
+	for _, kind := range errkind.All() {
+		if kind.Code == k.Code {
+			return kind
+		}
+	}
+	return errkind.Kind{Code: k.Code}
 }
 
 // explained is an error as a person is told of it.
@@ -72,20 +84,9 @@ type explained struct {
 	Hint    remedy.Plan
 }
 
-// Hinted carries the exit and the hint that the verb itself chose.
-type Hinted struct {
-	err  error
-	exit Kind
-	hint *remedy.Plan // the pointer keeps the error comparable
-}
-
-func (h Hinted) Error() string { return h.err.Error() }
-
-func (h Hinted) Unwrap() error { return h.err }
-
 // WithRemedy lets a verb say what to do about an error that only it understands.
 func WithRemedy(err error, e Kind, remedies ...remedy.Remedy) error {
-	return Hinted{err, e, new(remedy.Plan(remedies))}
+	return remedy.Fail(err, e.ofErrors(), remedies...)
 }
 
 // WithHint is WithRemedy for a step that names no command. That of lost data gives the data up.
@@ -93,17 +94,20 @@ func WithHint(err error, e Kind, hint string) error {
 	return WithRemedy(err, e, remedy.Remedy{Text: hint, Destroys: e == Lost})
 }
 
-// NodesReturn is the kind of the remedy of AwaitNodes.
-const NodesReturn remedy.Kind = "nodes_return"
-
 // AwaitNodes is WithRemedy for a failure that ends when the vault's nodes work again. The owner of a store has no nodes
 // to wait for, and gets the remedies for his disks in the place of the step.
 func AwaitNodes(err error, e Kind, step remedy.Remedy) error {
-	return WithRemedy(err, e, step.As(NodesReturn))
+	return WithRemedy(err, e, step.As(situation.NodesReturn))
 }
 
 // PlanOf returns the remedies for an error.
 func PlanOf(err error) remedy.Plan { return slices.Clone(explainCause(err).Hint) }
+
+// Classify returns the kind of an error's exit code, and PlanOf.
+func Classify(err error) (errkind.Kind, remedy.Plan) {
+	e := explainCause(err)
+	return e.Exit.ofErrors(), slices.Clone(e.Hint)
+}
 
 // UsageError marks an error as a mistake in the command line.
 func UsageError(err error) error { return WithHint(err, Usage, hintUsage) }
@@ -134,15 +138,15 @@ func explainCause(err error) explained {
 		if errors.Is(err, charters.ErrUnfinished) {
 			return explained{Interrupted, "interrupted; the change is unfinished, and backups may be stopped", remedies()[charters.ErrUnfinished]}
 		}
-		var h Hinted
+		var h remedy.Error
 		if errors.As(in.Err, &h) {
-			return explained{Interrupted, "interrupted", *h.hint}
+			return explained{Interrupted, "interrupted", h.Plan()}
 		}
 		return explained{Interrupted, "interrupted", words("nothing was left in an inconsistent state; run the same command again")}
 	}
-	var h Hinted
+	var h remedy.Error
 	if errors.As(err, &h) {
-		return explained{h.exit, err.Error(), *h.hint}
+		return explained{exitOf(h.Kind()), err.Error(), h.Plan()}
 	}
 	if errors.Is(err, linkguard.ErrForeignLink) {
 		return explained{Failed, err.Error(), words("remove the link; or, if you trust where it leads, give the link itself to root with chown -h root LINK")}

@@ -17,7 +17,6 @@ import (
 // The kinds of the remedies that follow from an error alone.
 const (
 	FixCause     remedy.Kind = "fix_cause" // nothing is known about the error
-	AskForSpace  remedy.Kind = "ask_for_space"
 	AwaitQuorum  remedy.Kind = "await_quorum"
 	RenewVotes   remedy.Kind = "renew_lost_votes"
 	MountVolume  remedy.Kind = "mount_volume"
@@ -36,11 +35,11 @@ func remedies() map[error]remedy.Plan {
 	renew := remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}
 	lost := remedy.Remedy{Kind: GiveUpVolume, Destroys: true, Text: "if its disk is permanently lost, use --lost"}
 	return map[error]remedy.Plan{
-		object.ErrFull:    {situation.MoreSpace(AskForSpace, "ask the operators for more space", "SIZE")},
-		holders.ErrNoRoom: {situation.MoreSpace(AskForSpace, "ask those operators for more space", "SIZE")},
-		shardrpc.ErrQuota: {{Kind: AskForSpace, Text: "ask the owner for a larger quota",
+		object.ErrFull:    {situation.MoreSpace(situation.AskForSpace, "ask the operators for more space", "SIZE")},
+		holders.ErrNoRoom: {situation.MoreSpace(situation.AskForSpace, "ask those operators for more space", "SIZE")},
+		shardrpc.ErrQuota: {{Kind: situation.AskForSpace, Text: "ask the owner for a larger quota",
 			Command: remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}}},
-		shardrpc.ErrKeptRoom:   ForKeptRoom("VAULT", true),
+		shardrpc.ErrKeptRoom:   situation.ForKeptRoom("VAULT", true),
 		charters.ErrUnfinished: {{Kind: RenewVotes, Text: "to end that, repeat this command when enough operators are up, or then run", Command: renew}},
 		replica.ErrVotesLost:   {{Kind: RenewVotes, Text: "stored data can be restored; to allow backups again, the owner runs", Command: renew}},
 		ledger.ErrFrozen:       {{Kind: RenewVotes, Text: "backups are stopped because a change of the vault was interrupted: its owner repeats that command, or runs", Command: renew}},
@@ -70,10 +69,4 @@ func remedies() map[error]remedy.Plan {
 		poll.ErrNoQuorum:        {{Kind: AwaitQuorum, Text: "nothing was acknowledged; try again when more operators are up"}},
 		poll.ErrUnsure:          {{Kind: AwaitQuorum, Text: "run the same command again when more nodes are up; " + remedy.Here + " says how many answer", Command: status}},
 	}
-}
-
-// ForKeptRoom returns the remedies for a vault whose new data the nodes refuse for the sake of other participants.
-func ForKeptRoom(vault string, hasQuorum bool) remedy.Plan {
-	more := situation.MoreSpace(AskForSpace, "stored data can be restored; ask the operators for more space", "SIZE")
-	return append(remedy.Plan{more}, situation.BesideKeptRoom(vault, hasQuorum)...)
 }

@@ -83,7 +83,7 @@ func (k *keeping) onSpace(do func(context.Context, friend.Space) error) func(con
 
 func explainFor(s friend.Space, err error) error {
 	switch {
-	case errors.As(err, new(exit.Hinted)):
+	case errors.As(err, new(remedy.Error)):
 	case errors.Is(err, keptstore.ErrAbsent):
 		return exit.WithRemedy(fmt.Errorf("%s: %w", s.Folder(), err), exit.Config, s.DiskStep())
 	case errors.Is(err, keptstore.ErrFull):

@@ -82,7 +82,7 @@ func (k *keeping) define(c *cobra.Command) {
 	f.StringSliceVar(&k.announce, "announce", nil, "public address of this machine as HOST:PORT, if it differs from --listen")
 	f.StringVar(&k.hostName, "host-name", "", "DNS name that follows this machine's public address when that changes")
 	f.StringVar(&k.router, "router", "", "router to ask for port forwarding by UPnP or NAT-PMP: auto, its address, or off (default: auto; off with --announce and on loopback)")
-	unattended.RouteFlags(c, &k.routes)
+	unattended.RouteFlags(c.Flags(), &k.routes)
 }
 
 // action is a flag that says what to do. A command line has at most one.
@@ -172,7 +172,7 @@ func (k *keeping) read(args []string, chosen []action) error {
 // explain gives a failure its exit code and its next step.
 func explain(err error) error {
 	switch {
-	case err == nil, errors.As(err, new(exit.Hinted)):
+	case err == nil, errors.As(err, new(remedy.Error)):
 		return err
 	case errors.Is(err, friend.ErrSettings):
 		return exit.WithHint(err, exit.Config, "the copies are not harmed; restore that file, or move it away and offer each space again "+

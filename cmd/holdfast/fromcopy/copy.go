@@ -166,7 +166,7 @@ func (c *Copy) explain(err error) error {
 		return exit.WithHint(fmt.Errorf("%s: %w", PlaceOf(c.Address), err), kind, hint)
 	}
 	switch {
-	case err == nil || errors.As(err, new(exit.Hinted)):
+	case err == nil || errors.As(err, new(remedy.Error)):
 		return err
 	case ExplainReading(err, c.Address) != nil:
 		return ExplainReading(fmt.Errorf("%s: %w", PlaceOf(c.Address), err), c.Address)

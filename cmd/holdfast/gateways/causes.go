@@ -84,7 +84,7 @@ func causes(otherWriter remedy.Plan) []cause {
 		{gateway.ErrOtherVersion, exit.Failed, remedy.Planf("restart the gateway with this program, and run the command again")},
 		{gateway.ErrBrokenOff, exit.Network, remedy.Planf("part of the work may be done; run the same command again")},
 		{gateway.ErrNotWritable, exit.Network, remedy.Planf("nothing was changed; %v says how many nodes answer", remedy.Command{"status"})},
-		{table.ErrFull, exit.Full, remedy.Planf("%v; %v shows the quotas", situation.LargerOffer(exit.AskForSpace, "ask the operators for more space"), remedy.Command{"status"})},
+		{table.ErrFull, exit.Full, remedy.Planf("%v; %v shows the quotas", situation.LargerOffer(situation.AskForSpace, "ask the operators for more space"), remedy.Command{"status"})},
 		{table.ErrReadOnly, exit.NoRight, remedy.Plan{hintWriterForCommand()}},
 		{table.ErrUnavailable, exit.Network, remedy.Planf("run the same command again when more nodes are up; %v says how many answer", remedy.Command{"status"})},
 		{bucket.ErrNoBucket, exit.Failed, remedy.Planf("%v shows the buckets", remedy.Command{"bucket", "list"})},
@@ -109,7 +109,7 @@ func Explain(err error) error { return explain(err, hintTakeOver()) }
 func ExplainTask(err error) error { return explain(err, hintWriterForCommand()) }
 
 func explain(err error, otherWriter remedy.Remedy) error {
-	if err == nil || errors.As(err, new(exit.Hinted)) {
+	if err == nil || errors.As(err, new(remedy.Error)) {
 		return err
 	}
 	if errors.As(err, new(*gateway.RunningError)) {

@@ -123,7 +123,7 @@ func guardianShareShow(a *cli.App) *cobra.Command {
 	f.StringVar(&file, "key", "", guarding.KeyHelp)
 	f.StringVar(&out, "out", "", "write the share to this file, readable by you alone, instead of printing it")
 	f.StringVar(&page, "page", "", "write the share to this file as an HTML page for printing, readable by you alone")
-	guarding.LanguageFlag(c, &tag)
+	guarding.LanguageFlag(c.Flags(), &tag)
 	f.StringSliceVar(&bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	f.StringVar(&network, "network", "", "name of the network (default: that of the bootstrap node)")
 	return c

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/recovery/paper"
 )
 
-func LanguageFlag(c *cobra.Command, tag *string) {
-	c.Flags().StringVar(tag, "language", paper.English, "language of the pages for printing: "+strings.Join(paper.Languages(), ", "))
+func LanguageFlag(fl *pflag.FlagSet, tag *string) {
+	fl.StringVar(tag, "language", paper.English, "language of the pages for printing: "+strings.Join(paper.Languages(), ", "))
 }
 
 func LanguageOf(tag string) (paper.Language, error) {

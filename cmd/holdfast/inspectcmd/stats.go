@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
@@ -126,7 +127,7 @@ func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, sizes 
 	default:
 		printOverview(q.App, o)
 		sizes.print(q.App)
-		if f.wholeVault() && cli.NeedsNoWait(q.session) {
+		if f.wholeVault() && diagnosis.NeedsNoWait(q.session) {
 			q.Say("to see what can be freed today: %v", remedy.Command{"store", "free"})
 		}
 	}

@@ -1,12 +1,10 @@
 package jobcmd
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -19,8 +17,6 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
 )
-
-const envConfig = unattended.EnvConfig
 
 const configHelp = `holdfast.toml describes backups as named jobs. Only run, config, schedule and doctor read the
 jobs; watch and drill read [notify].
@@ -48,33 +44,14 @@ func ConfigCommand(a *cli.App) *cobra.Command {
 		Long:    fmt.Sprintf(configHelp, prose.Wrap("Its keys: "+strings.Join(jobs.PlainKeys(), ", ")+".", 100)),
 		Example: "  holdfast config check\n  holdfast config show --origin",
 	})
-	ConfigFlag(c)
+	unattended.ConfigFlag(c.PersistentFlags(), new(string))
 	c.AddCommand(configShow(a), configCheck(a), configChange(a))
 	return c
 }
 
-// ConfigFlag adds the flag that FindJobs reads.
-func ConfigFlag(c *cobra.Command) {
-	c.PersistentFlags().String("config", "", "file with the jobs (default: $"+envConfig+", or "+jobs.FileName+" in holdfast's home folder)")
-}
-
-// jobFiles are the configuration's path and the records of its jobs.
-type jobFiles struct {
-	Config string
-	book   jobs.Book
-}
-
-// FindJobs also makes the home folder absolute for this process and its hooks: a job runs in its file's folder.
-func FindJobs(c *cobra.Command) (jobFiles, error) { return findJobsAt(c.Flag("config").Value.String()) }
-
-func findJobsAt(named string) (jobFiles, error) {
-	h, err := cli.Home()
-	if err != nil {
-		return jobFiles{}, err
-	}
-	path := cmp.Or(named, os.Getenv(envConfig), filepath.Join(h.Dir, jobs.FileName))
-	return jobFiles{cli.Absolute(path), jobs.OpenBook(cli.Absolute(h.Dir))},
-		errors.Join(os.Setenv(cli.EnvHome, cli.Absolute(h.Dir)), os.Setenv(cli.EnvCache, cli.Absolute(h.Cache)))
+// FindJobs returns the file of jobs that a command names.
+func FindJobs(c *cobra.Command) (unattended.JobFiles, error) {
+	return unattended.FindJobs(c.Flag("config").Value.String())
 }
 
 func absent(path string) bool {
@@ -93,7 +70,7 @@ func withJobs(a *cli.App, do func(*cobra.Command, jobs.Book, []jobs.Job) error) 
 		if err != nil {
 			return err
 		}
-		return a.Written(do(c, f.book, all), remedy.Stepf("free some space and run the command again"))
+		return a.Written(do(c, f.Book, all), remedy.Stepf("free some space and run the command again"))
 	}
 }
 

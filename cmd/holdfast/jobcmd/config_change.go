@@ -49,7 +49,7 @@ func configChange(a *cli.App) *cobra.Command {
 			if err = cmp.Or(err, ch.read(c), ch.timers.Choose(c.Context())); err != nil {
 				return err
 			}
-			ch.book = f.book
+			ch.book = f.Book
 			return ch.run(c.Context(), f.Config, args[0])
 		},
 	}
@@ -70,21 +70,21 @@ func configChange(a *cli.App) *cobra.Command {
 	fl.String("smtp-user", "", "user `name` for the mail server")
 	fl.String("smtp-password-file", "", "`file` with the password for the mail server")
 	cli.LetClear(fl, "mail", "webhook")
-	ch.timers.AddForService(c, unattended.Schedulers+", for a job without a timer")
+	ch.timers.AddForService(c.Flags(), unattended.Schedulers+", for a job without a timer")
 	return c
 }
 
 // Change changes a job of a file, as holdfast config change does. Timers says where a job without a timer gets one.
 func Change(ctx context.Context, a *cli.App, j jobs.Job, change setup.Change, timers unattended.Flags) error {
-	f, err := findJobsAt(j.File)
+	f, err := unattended.FindJobs(j.File)
 	if err != nil {
 		return err
 	}
-	ch := jobChange{Change: change, a: a, timers: timers, book: f.book}
+	ch := jobChange{Change: change, a: a, timers: timers, book: f.Book}
 	if err := ch.timers.Choose(ctx); err != nil {
 		return err
 	}
-	return a.Advised(cli.StandIn(ctx, "config change"), ch.run(ctx, f.Config, j.Name))
+	return a.Advised(ctx, "config change", ch.run(ctx, f.Config, j.Name))
 }
 
 func (ch *jobChange) read(c *cobra.Command) error {

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisnode"
+	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health/doctor"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -49,7 +50,7 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 			return a.Written(e.end(), remedy.Stepf("free some space and run %v again", remedy.Command{"doctor"}))
 		},
 	}
-	ConfigFlag(c)
+	unattended.ConfigFlag(c.PersistentFlags(), new(string))
 	return c
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health"
 	"holdfast/internal/remedy"
 	"holdfast/node"
@@ -20,17 +21,17 @@ func (e *examination) jobs(c *cobra.Command) {
 		return
 	}
 	stopped := e.timers(c.Context())
-	if absent(f.Config) && !c.Flags().Changed("config") && os.Getenv(envConfig) == "" {
+	if absent(f.Config) && !c.Flags().Changed("config") && os.Getenv(unattended.EnvConfig) == "" {
 		e.note(node.Skipped, "configuration", remedy.Stepf("%v shows how to schedule backups", remedy.Command{"config", "--help"}), "there is no %s", f.Config)
 	} else {
 		e.configuration(c, f)
 	}
-	for _, s := range f.book.Look(e.a.Clock()) {
+	for _, s := range f.Book.Look(e.a.Clock()) {
 		e.runs(s, slices.Contains(stopped, s.Name))
 	}
 }
 
-func (e *examination) configuration(c *cobra.Command, f jobFiles) {
+func (e *examination) configuration(c *cobra.Command, f unattended.JobFiles) {
 	all, err := LoadJobs(f.Config, nil)
 	if err != nil {
 		e.failed("configuration", err)
@@ -40,14 +41,14 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 		if j.Value("vault") == "" {
 			j.Override("vault", os.Getenv(cli.EnvVault), "environment: "+cli.EnvVault)
 		}
-		if err := checkJob(c.Context(), e.a, f.book, j); err != nil {
+		if err := checkJob(c.Context(), e.a, f.Book, j); err != nil {
 			e.failed("configuration", err)
 			continue
 		}
 		e.good("configuration", "job %s is valid", j.Name)
 		e.unheld(j)
 		e.links(c.Context(), j, all)
-		switch s, _ := f.book.State(j.Name, e.a.Clock()); {
+		switch s, _ := f.Book.State(j.Name, e.a.Clock()); {
 		case j.Schedule.String() == s.Schedule.String():
 		case j.Schedule.IsZero():
 			e.note(node.Dubious, "schedule", remedy.Command{"schedule", "remove", j.Name}.Step(), "job %s has no schedule, but %q is still installed", j.Name, s.Schedule)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health"
@@ -204,7 +205,7 @@ func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 		e.failed("backup", f.Unchecked[health.PartData])
 	case !st.AcceptsBackups():
 		hint := f.PlanFor(st.NextForBackups(standing))
-		if ways, stuck := e.a.WaysOnFor(s); stuck && !f.Store.Alone {
+		if ways, stuck := diagnosis.WaysOnFor(s); stuck && !f.Store.Alone {
 			hint = remedy.Planf("%v; %v", hint, ways.Plan())
 		}
 		e.note(node.Bad, "backup", remedy.Stepf("%v", hint), "%s", f.RefusesBackups())

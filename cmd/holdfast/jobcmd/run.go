@@ -55,7 +55,7 @@ func RunCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if finish {
-				return finishJob(c.Context(), a, f.book, f.Config, name)
+				return finishJob(c.Context(), a, f.Book, f.Config, name)
 			}
 			return runNamedJob(c.Context(), a, f, name, runOptions{dry: dry, wait: wait, overrides: overridesOf(a, c)})
 		},
@@ -65,14 +65,14 @@ func RunCommand(a *cli.App) *cobra.Command {
 	c.Flags().Bool("allow-empty", false, "accept an empty dump, and folders that held files and are now empty, in this run")
 	c.Flags().BoolVar(&finish, "finish", false, "only run the hooks after and unmount, and only if the last run was killed before them; timers do this")
 	unattended.WaitFlag(c, &wait)
-	ConfigFlag(c)
+	unattended.ConfigFlag(c.PersistentFlags(), new(string))
 	a.LineFlags(c)
 	return c
 }
 
 // chooseJob returns the name that was typed, or else that of the file's only job.
 // A missing name that the file cannot supply is a usage error, whatever the cause.
-func chooseJob(c *cobra.Command, args []string) (f jobFiles, name string, err error) {
+func chooseJob(c *cobra.Command, args []string) (f unattended.JobFiles, name string, err error) {
 	f, err = FindJobs(c)
 	if len(args) > 0 {
 		return f, args[0], err
@@ -122,27 +122,27 @@ func (o runOptions) withPriority(ctx context.Context, j jobs.Job) context.Contex
 
 // Run runs a job of a file in the app's vault, as holdfast run does.
 func Run(ctx context.Context, a *cli.App, file, name string) error {
-	f, err := findJobsAt(file)
+	f, err := unattended.FindJobs(file)
 	if err != nil {
 		return err
 	}
 	err = runNamedJob(ctx, a, f, name, runOptions{overrides: map[string]string{"vault": a.Vault}})
-	return a.Advised(cli.StandIn(ctx, "run"), err)
+	return a.Advised(ctx, "run", err)
 }
 
-func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o runOptions) error {
-	s, known := f.book.State(name, a.Clock())
+func runNamedJob(ctx context.Context, a *cli.App, f unattended.JobFiles, name string, o runOptions) error {
+	s, known := f.Book.State(name, a.Clock())
 	all, err := LoadJobs(f.Config, []string{name})
 	if err != nil {
 		if known && s.IsFrom(f.Config) && !o.dry { // the alarm takes the routes of the last readable file
-			return recordRun(ctx, a, f.book, s, jobs.Recording{Counts: true, Work: func() error { return err }})
+			return recordRun(ctx, a, f.Book, s, jobs.Recording{Counts: true, Work: func() error { return err }})
 		}
 		return err
 	}
 	j := all[0]
 	own, named := jobSetup(j).Vault, j.Value("vault") != ""
 	override(a, j, o.overrides)
-	if err := checkName(f.book, j); err != nil {
+	if err := checkName(f.Book, j); err != nil {
 		if !o.dry {
 			tellUnrecorded(ctx, a, j, err)
 		}
@@ -155,10 +155,10 @@ func runNamedJob(ctx context.Context, a *cli.App, f jobFiles, name string, o run
 	if o.dry {
 		return previewJob(ctx, a, j)
 	}
-	return recordRun(ctx, a, f.book, s, jobs.Recording{
-		Counts: counts, Work: func() error { return runJob(o.withPriority(ctx, j), a, f.book, j, counts) },
+	return recordRun(ctx, a, f.Book, s, jobs.Recording{
+		Counts: counts, Work: func() error { return runJob(o.withPriority(ctx, j), a, f.Book, j, counts) },
 		Await: func() {
-			if o.wait <= 0 || followDisks(a, f.book, j).mayMount() {
+			if o.wait <= 0 || followDisks(a, f.Book, j).mayMount() {
 				return
 			}
 			defer thisstore.Release(ctx)                 // while this job waits for its turn, another may have to stop the store
@@ -222,7 +222,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 		return tellJob(ctx, book, s)
 	}
 	s, failed := book.Record(ctx, s, r)
-	code, lacksNodes := 0, cli.LacksNodes(failed)
+	code, lacksNodes := 0, a.Diagnosis().LacksNodes(failed)
 	switch {
 	case errors.Is(failed, jobs.ErrRunning):
 		return exit.WithRemedy(fmt.Errorf("job %s: %w", s.Name, failed), exit.Busy, remedy.Stepf("wait for it to end; %v shows since when it runs", remedy.Command{"schedule", "list"}))

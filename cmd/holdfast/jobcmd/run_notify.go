@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
@@ -84,14 +85,14 @@ func failureText(failed error, isStore bool) remedy.Remedy {
 	if isStore {
 		reword, unreached = failure.RewordForDisks, "the store cannot be reached"
 	}
-	namesCause := errors.As(failed, new(cli.FolderError)) || denial.In(failed)
+	namesCause := errors.As(failed, new(diagnosis.FolderError)) || denial.In(failed)
 	lacksDisks := isStore && e.Exit == exit.Network && !namesCause
 	if lacksDisks {
 		subject, e.Hint = "too few disks can take a backup now", remedy.Planf("see what they need with %v", remedy.Command{"status"})
 	}
 	text := failure.Shorten(prose.Gist(reword(e.Message, failed)), 2000)
 	switch {
-	case errors.As(failed, new(cli.FolderError)): // it names the cause
+	case errors.As(failed, new(diagnosis.FolderError)): // it names the cause
 	case errors.Is(failed, poll.ErrNetwork) && errors.Is(failed, p2p.ErrUnreachable) && !denial.In(failed): // the run's log has the addresses that were tried
 		text = unreached
 	case lacksDisks: // the run's log has each step that has failed
@@ -113,7 +114,7 @@ func failureText(failed error, isStore bool) remedy.Remedy {
 
 // adviceText ends failureText with what must be done before another run can succeed. It may be empty.
 func adviceText(failed error, hint remedy.Plan) remedy.Remedy {
-	if stuck := (cli.StuckError{}); errors.As(failed, &stuck) {
+	if stuck := (diagnosis.StuckError{}); errors.As(failed, &stuck) {
 		return remedy.Stepf("; %v", stuck.Plan())
 	}
 	isNeeded := subjectOf(exit.Explain(failed).Exit) != "" || isWorthAlarm(failed)
@@ -123,7 +124,7 @@ func adviceText(failed error, hint remedy.Plan) remedy.Remedy {
 // findDiskAdvice returns adviceText for a failure that a faulty folder of the store has caused.
 func findDiskAdvice(a *cli.App) func(error) string {
 	return func(failed error) string {
-		if !errors.As(failed, new(cli.FolderError)) || !a.Situation().HasFault() {
+		if !errors.As(failed, new(diagnosis.FolderError)) || !a.Situation().HasFault() {
 			return ""
 		}
 		return a.Sprintf("%v", adviceText(failed, exit.Explain(failed).Hint))
@@ -300,7 +301,7 @@ func checkWithoutJobs(c *cobra.Command, a *cli.App, test bool) error {
 	if err != nil {
 		return err
 	}
-	s, err := f.book.Shared(f.Config)
+	s, err := f.Book.Shared(f.Config)
 	if err == nil && !s.Notify.Config().HasRoute() {
 		err = errors.New("there is no job, and [notify] has no exec, webhook or mail")
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/health/situation"
+	"holdfast/internal/dev/jargon"
 	"holdfast/p2p"
 	"holdfast/p2p/poll"
 )
@@ -26,7 +26,7 @@ func TestFailureIsWordedForTheOwner(t *testing.T) {
 		if text := failureText(err, false); !strings.HasPrefix(text.String(), begin) || len(text.String()) > 300 {
 			t.Errorf("%q", text)
 		}
-		if text := failureText(err, true); situation.SpeaksOfNetwork(text.String()) {
+		if text := failureText(err, true); jargon.SpeaksOfNetwork(text.String()) {
 			t.Errorf("the owner of a store reads %q", text)
 		}
 	}

@@ -103,7 +103,7 @@ func (d *jobDisks) GoInAfter(ctx context.Context) bool {
 func (d *jobDisks) LetGo(ctx context.Context, failure error) {
 	d.present, _ = d.look()
 	hasNoStore := d.usesStore && len(d.present) == 0
-	if !hasNoStore && !cli.LacksNodes(failure) {
+	if !hasNoStore && !d.Diagnosis().LacksNodes(failure) {
 		d.finishWork(ctx, failure)
 	}
 	// A stopped store pauses its checks, so it runs on once a success has shown that the disk is another.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/prose"
 	"holdfast/vault/jobs"
 )
@@ -16,9 +17,9 @@ import (
 // nothing about any one job.
 //
 // SPEC: If `run` has no name and cannot choose a job, each route of the file's jobs gets one alarm.
-func tellUnchosen(ctx context.Context, a *cli.App, f jobFiles, cause error) {
+func tellUnchosen(ctx context.Context, a *cli.App, f unattended.JobFiles, cause error) {
 	now := a.Clock()
-	known := slices.DeleteFunc(f.book.Look(now), func(s jobs.State) bool { return !s.IsFrom(f.Config) })
+	known := slices.DeleteFunc(f.Book.Look(now), func(s jobs.State) bool { return !s.IsFrom(f.Config) })
 	for i, s := range known {
 		known[i] = withCurrentRoutes(s, f.Config)
 	}
@@ -28,7 +29,7 @@ func tellUnchosen(ctx context.Context, a *cli.App, f jobFiles, cause error) {
 		maps.Copy(senders, sendersOf(ctx, jobs.State{Name: s.Name, Now: now, Setup: s.Setup, Runs: failed}))
 	}
 	if len(known) == 1 {
-		err := recordRun(ctx, a, f.book, known[0], jobs.Recording{Counts: true, Work: func() error { return cause }})
+		err := recordRun(ctx, a, f.Book, known[0], jobs.Recording{Counts: true, Work: func() error { return cause }})
 		if isRecorded := !errors.Is(err, jobs.ErrRunning); isRecorded {
 			for route := range sendersOf(ctx, jobs.State{Setup: known[0].Setup, Runs: failed}) {
 				delete(senders, route)
@@ -44,7 +45,7 @@ func tellUnchosen(ctx context.Context, a *cli.App, f jobFiles, cause error) {
 
 // alarmTargets returns the known jobs of a file, and those that it has now. Without any, it returns the routes at the
 // top of the file, as a job without a name.
-func alarmTargets(f jobFiles, known []jobs.State) []jobs.State {
+func alarmTargets(f unattended.JobFiles, known []jobs.State) []jobs.State {
 	all := slices.Clone(known)
 	current, _ := LoadJobs(f.Config, nil) // the alarm says why the file cannot be read
 	for _, j := range current {
@@ -53,6 +54,6 @@ func alarmTargets(f jobFiles, known []jobs.State) []jobs.State {
 	if len(all) > 0 {
 		return all
 	}
-	shared, _ := f.book.Shared(f.Config) // likewise
+	shared, _ := f.Book.Shared(f.Config) // likewise
 	return []jobs.State{{Setup: shared}}
 }

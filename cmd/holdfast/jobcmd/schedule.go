@@ -25,7 +25,7 @@ func ScheduleCommand(a *cli.App) *cobra.Command {
 		Use: "schedule", Short: "run the jobs of holdfast.toml at their times",
 		Example: "  holdfast schedule install\n  holdfast schedule list",
 	})
-	ConfigFlag(c)
+	unattended.ConfigFlag(c.PersistentFlags(), new(string))
 	c.AddCommand(scheduleInstall(a), scheduleList(a), scheduleCheck(a), scheduleRemove(a))
 	return c
 }
@@ -38,7 +38,7 @@ func scheduleList(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			listJobs(a, f.book.Look(a.Clock()))
+			listJobs(a, f.Book.Look(a.Clock()))
 			if err := listOtherTimers(c.Context(), a); err != nil {
 				return err
 			}
@@ -47,7 +47,7 @@ func scheduleList(a *cli.App) *cobra.Command {
 			}
 			all, err := LoadJobs(f.Config, nil)
 			for _, j := range all {
-				s, _ := f.book.State(j.Name, a.Clock())
+				s, _ := f.Book.State(j.Name, a.Clock())
 				warnUninstalled(a, j, s)
 			}
 			return err
@@ -105,19 +105,19 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 				return err
 			}
 			a.Silent = a.Twice
-			finishKilledJobs(c.Context(), a, f.book)
-			all := f.book.Look(a.Clock())
+			finishKilledJobs(c.Context(), a, f.Book)
+			all := f.Book.Look(a.Clock())
 			listJobs(a, all)
 			for i, s := range all {
 				all[i] = withCurrentRoutes(s, f.Config)
-				err = errors.Join(err, s.Unread, tellJob(c.Context(), f.book, all[i]))
+				err = errors.Join(err, s.Unread, tellJob(c.Context(), f.Book, all[i]))
 			}
 			awake := slices.DeleteFunc(slices.Clone(all), func(s jobs.State) bool { return thisstore.Rests(a, s.Vault) })
-			err = errors.Join(err, checkVaults(c.Context(), a, f.book, awake))
-			if retryJobs(c.Context(), a, f.book, all) {
-				all = f.book.Look(a.Clock())
+			err = errors.Join(err, checkVaults(c.Context(), a, f.Book, awake))
+			if retryJobs(c.Context(), a, f.Book, all) {
+				all = f.Book.Look(a.Clock())
 			}
-			if copyAfterCheck(c.Context(), a, f.book, awake); err != nil {
+			if copyAfterCheck(c.Context(), a, f.Book, awake); err != nil {
 				return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again: it sends the rest")
 			}
 			if exitCode {
@@ -143,13 +143,13 @@ func scheduleRemove(a *cli.App) *cobra.Command {
 				return err
 			}
 			for _, name := range names {
-				if _, known := f.book.State(name, a.Clock()); !known {
+				if _, known := f.Book.State(name, a.Clock()); !known {
 					return exit.WithRemedy(fmt.Errorf("job %q is not installed and has not run", name), exit.Usage, remedy.Stepf("%v shows the jobs", remedy.Command{"schedule", "list"}))
 				}
 			}
-			for _, s := range f.book.Look(a.Clock()) {
+			for _, s := range f.Book.Look(a.Clock()) {
 				if all || slices.Contains(names, s.Name) {
-					err = errors.Join(err, removeJob(c.Context(), a, f.book, s))
+					err = errors.Join(err, removeJob(c.Context(), a, f.Book, s))
 				}
 			}
 			return err

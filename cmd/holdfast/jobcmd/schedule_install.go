@@ -55,7 +55,7 @@ func scheduleInstall(a *cli.App) *cobra.Command {
 			return err
 		}),
 	}
-	f.Add(c, "systemd, cron, launchd, windows or none")
+	f.Add(c.Flags(), "systemd, cron, launchd, windows or none")
 	c.Flags().BoolVar(&repair, "repair", false, "only repair the timers and services that are installed")
 	install := c.RunE
 	c.RunE = func(c *cobra.Command, names []string) error {

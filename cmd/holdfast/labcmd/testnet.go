@@ -65,8 +65,8 @@ func testnetUp(a *cli.App) *cobra.Command {
 	f.IntVar(&config.Operators, "operators", 0, "number of operators (default: one for each node)")
 	f.IntVar(&config.Zones, "zones", 0, "number of zones (default: one for each operator)")
 	f.StringVar(&config.Network, "network", testnet.DefaultNetwork, "name of the network; begins with test-")
-	cli.SpanFlag(c, &pace.repairAfter, "repair-after", pace.repairAfter, "how long a node may be down before its shards are rebuilt; real networks use 24h")
-	cli.SpanFlag(c, &pace.auditEvery, "audit-every", pace.auditEvery, "time between audits of each holder; real networks use 2h")
+	cli.SpanFlag(c.Flags(), &pace.repairAfter, "repair-after", pace.repairAfter, "how long a node may be down before its shards are rebuilt; real networks use 24h")
+	cli.SpanFlag(c.Flags(), &pace.auditEvery, "audit-every", pace.auditEvery, "time between audits of each holder; real networks use 2h")
 	f.BoolVar(&show, "web", false, "also serve a web page of the network, until interrupted")
 	cli.SizeFlag(f, &capacity, "capacity", "20GiB", "disk space that each node offers")
 	return c

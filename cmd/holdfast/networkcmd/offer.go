@@ -133,7 +133,7 @@ func (o *offerFlags) finishMail(a *cli.App, e site.Entered) error {
 // refused gives the failures of create and join the hints that name their flags.
 func refused(err error) error {
 	switch {
-	case err == nil || errors.As(err, new(exit.Hinted)):
+	case err == nil || errors.As(err, new(remedy.Error)):
 		return err
 	case errors.Is(err, identity.ErrNodeExists):
 		return exit.WithHint(err, exit.Usage, "name another folder for the new node with --dir")

@@ -41,7 +41,7 @@ func networkStatus(a *cli.App) *cobra.Command {
 	thisnode.DirFlag(c, &s.dir)
 	c.Flags().BoolVarP(&s.verbose, "verbose", "v", false, "also show fingerprints, whole names and versions, and when each participant joined")
 	c.Flags().BoolVar(&s.exitCode, "exit-code", false, "exit with 8 if an operator cannot be reached, a backup is missing, or a margin is reduced")
-	cli.SpanFlag(c, &s.wait, "timeout", site.Patience, "how long to wait for a node that does not answer")
+	cli.SpanFlag(c.Flags(), &s.wait, "timeout", site.Patience, "how long to wait for a node that does not answer")
 	return c
 }
 

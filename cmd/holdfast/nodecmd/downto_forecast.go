@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/node/drain"
@@ -88,7 +87,7 @@ func obstacleText(o drain.Obstacle) string {
 
 // obstacleHint is the next step when nothing can move.
 func obstacleHint(kind drain.ObstacleKind) string {
-	moreSpace := situation.MoreSpace(exit.AskForSpace, "give this node more space", "SIZE").String()
+	moreSpace := situation.MoreSpace(situation.AskForSpace, "give this node more space", "SIZE").String()
 	switch kind {
 	case drain.Unanswered:
 		return "run this command again when the members are back"

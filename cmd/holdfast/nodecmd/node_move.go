@@ -135,7 +135,7 @@ func endStep(a *cli.App, m moveMessage, verdict string, notes ...string) {
 func explainMove(err error) error {
 	const again = "on the old machine, run the same node move with --out again; it sends only what is lacking"
 	switch {
-	case err == nil || errors.As(err, new(exit.Hinted)):
+	case err == nil || errors.As(err, new(remedy.Error)):
 		return err
 	case errors.Is(err, relocate.ErrReleased):
 		return exit.WithRemedy(err, exit.Usage,

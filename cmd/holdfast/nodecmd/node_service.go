@@ -67,7 +67,7 @@ func serviceInstall(a *cli.App) *cobra.Command {
 		},
 	}
 	thisnode.DirFlag(c, &dir)
-	f.AddForService(c, unattended.Schedulers)
+	f.AddForService(c.Flags(), unattended.Schedulers)
 	return c
 }
 

@@ -44,7 +44,7 @@ type AddOptions struct {
 // Add adds a copy to the app's vault, as holdfast offsite add does.
 func Add(ctx context.Context, a *cli.App, o AddOptions) error {
 	add := &adding{App: a, AddOptions: o}
-	return a.Advised(cli.StandIn(ctx, "offsite add"), add.run(ctx))
+	return a.Advised(ctx, "offsite add", add.run(ctx))
 }
 
 // adding is one run of offsite add.
@@ -99,7 +99,7 @@ func addCommand(a *cli.App) *cobra.Command {
 	f.BoolVar(&add.NoCopy, "no-copy", false, "leave the first copy to the next run")
 	f.BoolVarP(&add.dryRun, "dry-run", "n", false, "only try the storage and say the cost; a bucket keeps one small object")
 	f.Var(&upload, "limit-upload", "upload limit per second for all runs, such as 2MB or 10Mbit (default: no limit)")
-	cli.SpanFlag(c, &overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk or a friend, 3d while a friend cannot be reached)")
+	cli.SpanFlag(c.Flags(), &overdue, "overdue-after", 0, "raise an alarm when the copy is this old (default: 10d for a bucket, 17d for a disk or a friend, 3d while a friend cannot be reached)")
 	return c
 }
 

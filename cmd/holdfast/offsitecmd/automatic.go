@@ -21,7 +21,7 @@ func Update(ctx context.Context, a *cli.App, name string) (failed, stopped bool)
 		return false, false
 	}
 	r := &running{App: automatic(a, name)}
-	err = r.Advised(cli.StandIn(ctx, "offsite run"), r.all(ctx, nil))
+	err = r.Advised(ctx, "offsite run", r.all(ctx, nil))
 	stopped = errors.Is(err, destination.ErrStopped)
 	if stopped || errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		a.Say("the off-site copy is not complete yet; the next run goes on with it")

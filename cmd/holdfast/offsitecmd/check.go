@@ -51,7 +51,7 @@ func checkCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&k.phrase, "phrase-file", "", "at a friend: `file` with the kit or the 24 words; - for standard input")
 	c.Flags().BoolVar(&k.noLocks, "no-locks", false, "expect no locks in this bucket")
 	c.Flags().BoolVar(&k.readAll, "read-all", false, "verify every byte and every lock; a provider may bill the download")
-	cli.SpanFlag(c, &k.copy.OverdueAfter, "overdue-after", 0, "fail if the newest backup is this old (default: 10d for a bucket, 17d for a disk or a friend)")
+	cli.SpanFlag(c.Flags(), &k.copy.OverdueAfter, "overdue-after", 0, "fail if the newest backup is this old (default: 10d for a bucket, 17d for a disk or a friend)")
 	return c
 }
 

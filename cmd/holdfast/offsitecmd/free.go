@@ -59,7 +59,7 @@ func (r *running) freeNow(ctx context.Context, records []destination.Record) err
 		}
 	}
 	switch {
-	case err == nil || errors.As(err, new(exit.Hinted)):
+	case err == nil || errors.As(err, new(remedy.Error)):
 		return err
 	case errors.Is(err, offsite.ErrNotOwner):
 		return exit.WithHint(fmt.Errorf("nothing was deleted: %w", err), exit.WrongPhrase, "give the kit of the vault whose data is to go")

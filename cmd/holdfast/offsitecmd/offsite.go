@@ -85,7 +85,7 @@ const resendNow remedy.Kind = "offsite_resend_now"
 func explain(err error, at remote.Address) error {
 	again := remedy.Command{"offsite", "add", at.String()}
 	switch {
-	case errors.Is(err, offsite.ErrVault), errors.As(err, new(exit.Hinted)): // its cause has its own
+	case errors.Is(err, offsite.ErrVault), errors.As(err, new(remedy.Error)): // its cause has its own
 	case errors.Is(err, destination.ErrName):
 		return exit.WithHint(err, exit.Usage, "nothing was changed; give another --name")
 	case errors.Is(err, offsite.ErrKeepsLosing):

@@ -55,7 +55,7 @@ func runCommand(a *cli.App) *cobra.Command {
 		RunE:    func(c *cobra.Command, args []string) error { return r.all(c.Context(), args) },
 	}
 	c.Flags().Var(&r.upload, "limit-upload", "upload limit per second for this run, such as 2MB or 10Mbit (default: each copy's own)")
-	cli.SpanFlag(c, &r.maxTime, "max-time", 0, "give up after this long, such as 10m; the next run continues (default: no limit)")
+	cli.SpanFlag(c.Flags(), &r.maxTime, "max-time", 0, "give up after this long, such as 10m; the next run continues (default: no limit)")
 	c.Flag("max-time").DefValue = "" // or help shows 0s
 	c.Flags().BoolVar(&r.verify, "verify", false, "list the copy and verify samples now")
 	c.Flags().BoolVar(&r.readAll, "read-all", false, "verify every byte and every lock; a provider may bill the download")

@@ -102,7 +102,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), the line of holdfast node address, or a file with them")
 	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer (default: the kit's, if its addresses fail)")
 	fl.StringVar(&f.restore.Options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
-	f.store.Flag(c, "a `folder` of your own store, wherever it is mounted now; repeat for each that you have")
+	f.store.Flag(c.Flags(), "a `folder` of your own store, wherever it is mounted now; repeat for each that you have")
 	fl.StringArrayVar(&f.plan.accepted, "put-back", nil, "move this source to its old `path`, which must be absent or empty; can be repeated")
 	f.restore.WorstDayFlags(c)
 	a.LineFlags(c)

@@ -61,7 +61,7 @@ func (r *JobRules) For(charter ledger.Charter) deleting.KeepRules {
 // Preview prints and returns what the rules keep and let go. It changes nothing.
 func (r *JobRules) Preview(ctx context.Context) (forget.Choice, error) {
 	choice, err := runForget(ctx, r.app, nil, r.flags)
-	return choice, r.app.Advised(cli.StandIn(ctx, "forget"), err)
+	return choice, r.app.Advised(ctx, "forget", err)
 }
 
 // Apply requests the deletions, and carries out what is allowed now. The guardians see the reason.
@@ -69,5 +69,5 @@ func (r *JobRules) Apply(ctx context.Context, reason string) error {
 	f := r.flags
 	f.Apply, f.Reason = true, reason
 	_, err := runForget(ctx, r.app, nil, f)
-	return r.app.Advised(cli.StandIn(ctx, "forget"), err)
+	return r.app.Advised(ctx, "forget", err)
 }

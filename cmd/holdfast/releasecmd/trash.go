@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
@@ -43,7 +44,7 @@ func (t openTrash) incomplete() error {
 	if t.Doubt == nil {
 		return nil
 	}
-	return exit.AwaitNodes(fmt.Errorf("there may be more in the trash: %w", t.Doubt), exit.Network, remedy.Stepf("run the same command again when more operators answer"))
+	return exit.AwaitNodes(diagnosis.WorkError{Work: "there may be more in the trash", Err: t.Doubt}, exit.Network, remedy.Stepf("run the same command again when more operators answer"))
 }
 
 // inTrash opens the trash for do: through this machine's device, or as a visitor.

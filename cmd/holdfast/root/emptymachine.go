@@ -38,7 +38,7 @@ func withSetupHint(err error, ran *cobra.Command) error {
 	if h, _ := cli.Home(); (friend.Home{Dir: h.Dir}).KeepsCopies() { // isEmptyMachine has found the home
 		hint = hintKeeper()
 	}
-	if errors.Is(err, local.ErrNoVault) && !errors.As(err, new(exit.Hinted)) {
+	if errors.Is(err, local.ErrNoVault) && !errors.As(err, new(remedy.Error)) {
 		return exit.WithRemedy(err, e.Exit, remedy.Stepf("%v; for a vault that exists: %v, or %v", hint, remedy.Command{"recover"}, remedy.Command{"vault", "join"}))
 	}
 	return cli.MoreHint{Err: err, Step: hint}

@@ -65,7 +65,7 @@ func keyDerive(a *cli.App) *cobra.Command {
 			return a.Written(nil, remedy.Stepf("make room, and run the command again"))
 		},
 	}
-	cli.SpanFlag(c, &f.life, "for", 0, "how long the keys work, such as 90d; at most 10y (required)")
+	cli.SpanFlag(c.Flags(), &f.life, "for", 0, "how long the keys work, such as 90d; at most 10y (required)")
 	c.Flags().StringVar(&f.allow, "allow", "read,list,write,delete", "the `actions` that the keys may do")
 	c.Flags().StringVar(&f.prefixes, "prefixes", "", "`file` with one BUCKET/PREFIX/ on each line; - for standard input; prints CSV")
 	c.Flags().StringVar(&f.secret, "secret-file", "", "`file` with the secret of the access key ID NAME; - for standard input")

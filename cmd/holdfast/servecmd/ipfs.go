@@ -75,8 +75,8 @@ func (d *ipfsDoor) flags(c *cobra.Command) {
 func (d *ipfsDoor) fetchFlags(c *cobra.Command, prefix string) {
 	d.prefix = prefix
 	c.Flags().StringArrayVar(&d.gateways, prefix+"gateway", nil, "`URL` of a trustless IPFS gateway to ask for blocks that a pin's origins lack; can be repeated")
-	cli.SpanFlag(c, &d.stall, prefix+"stall-timeout", time.Minute, "how long an IPFS origin may take for one block")
-	cli.SpanFlag(c, &d.limits.Time, prefix+"pin-timeout", ipfs.MaxPinTime, "how long one IPFS pin may take, with its retries")
+	cli.SpanFlag(c.Flags(), &d.stall, prefix+"stall-timeout", time.Minute, "how long an IPFS origin may take for one block")
+	cli.SpanFlag(c.Flags(), &d.limits.Time, prefix+"pin-timeout", ipfs.MaxPinTime, "how long one IPFS pin may take, with its retries")
 	c.Flags().IntVar(&d.limits.Blocks, prefix+"max-blocks", dag.MaxBlocks, "how many blocks one IPFS pin may have")
 	c.Flags().IntVar(&d.limits.Depth, prefix+"max-depth", dag.MaxDepth, "how many links deep one IPFS pin may be")
 }

@@ -68,7 +68,7 @@ func serveS3(a *cli.App, makeVault VaultMaker) *cobra.Command {
 	}
 	p.flags(c)
 	d.flags(c)
-	store.Flag(c, "keep the data in this `folder`, and make the vault if there is none; repeat for up to 4 disks")
+	store.Flag(c.Flags(), "keep the data in this `folder`, and make the vault if there is none; repeat for up to 4 disks")
 	vaultFlags = makeVault.Flags(c)
 	c.Flags().BoolVar(&d.noFirstKey, "no-first-key", false, "never make an access key or a token, so that no secret gets into a log")
 	return c

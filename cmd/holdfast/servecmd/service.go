@@ -72,7 +72,7 @@ func serviceInstall(a *cli.App, p protocol) *cobra.Command {
 	in.process.lasting(c)
 	in.given.flags(c)
 	c.Flags().VisitAll(func(f *pflag.Flag) { in.kept = append(in.kept, f.Name) })
-	in.AddForService(c, unattended.Schedulers)
+	in.AddForService(c.Flags(), unattended.Schedulers)
 	return c
 }
 

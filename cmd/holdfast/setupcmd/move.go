@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/app/messages"
 	"holdfast/app/move"
@@ -17,9 +18,9 @@ import (
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/cmd/holdfast/gateways"
 	"holdfast/cmd/holdfast/guarding"
-	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/cmd/holdfast/unattended"
 	"holdfast/gateway"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
@@ -90,47 +91,45 @@ func MoveCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast vault move --dry-run\n  holdfast vault move\n  holdfast vault move --yes --leave 09b722fc --leave invoices/junk/\n" +
 			"  holdfast vault move --from-offsite /media/usb-monday --phrase-file old-kit.txt --store /mnt/new",
 		RunE: func(c *cobra.Command, _ []string) error {
-			m := newMover(&session{App: a, flags: f, cmd: c, plan: &setup.Plan{Request: request}})
+			m := newMover(&session{App: a, flags: f, set: c.Flags(), plan: &setup.Plan{Request: request}})
 			m.moveFlags = own
 			return m.explain(c.Context(), m.run(c.Context()))
 		},
 	}
-	f.defineForMove(c, &request)
-	own.define(c)
+	f.defineForMove(c.Flags(), &request)
+	own.define(c.Flags())
 	a.LineFlags(c)
 	return c
 }
 
 // MoveAgain moves the app's vault, as holdfast vault move --again does.
 func MoveAgain(ctx context.Context, a *cli.App, yes bool) error {
-	c := cli.StandIn(ctx, "vault move")
-	m := newMover(&session{App: a, cmd: c, plan: &setup.Plan{}})
+	set := pflag.NewFlagSet("", pflag.ContinueOnError)
+	m := newMover(&session{App: a, set: set, plan: &setup.Plan{}})
 	m.retry = remedy.Command{"vault", "move", "--again", "--vault", a.Vault}
-	m.session.defineForMove(c, &m.plan.Request) // for the defaults
-	m.moveFlags.define(c)
+	m.session.defineForMove(set, &m.plan.Request) // for the defaults
+	m.moveFlags.define(set)
 	m.session.yes, m.again = yes, true
-	return a.Advised(c, m.explain(ctx, m.run(ctx)))
+	return a.Advised(ctx, "vault move", m.explain(ctx, m.run(ctx)))
 }
 
-func (f *flags) defineForMove(c *cobra.Command, r *setup.Request) {
-	fl := c.Flags()
+func (f *flags) defineForMove(fl *pflag.FlagSet, r *setup.Request) {
 	fl.BoolVar(&f.yes, "yes", false, "ask nothing: keep the old rules, and carry every strict hold and lock that --leave does not name")
 	fl.BoolVarP(&f.timers.Dry, "dry-run", "n", false, "only show what would be carried, and the new vault's operators and rules")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file of them (default: the old vault's)")
-	f.defineVault(c, r)
+	f.defineVault(fl, r)
 	for i, t := range waitingTimes {
 		cli.TermFlag(fl, &r.Times[i], t.flag, "", t.meaning+" (default: the old vault's)")
 	}
 	f.pastFlags.Define(fl, "the old vault's")
 	f.defineFromOffsite(fl)
 	f.defineLeftOut(fl, "")
-	(*thisstore.Folders)(&r.Store).Flag(c, "with --from-offsite: make a store for the new vault in this `folder`; repeat for up to 4 disks")
+	(*thisstore.Folders)(&r.Store).Flag(fl, "with --from-offsite: make a store for the new vault in this `folder`; repeat for up to 4 disks")
 	fl.BoolVar(&r.StartOver, "start-over", false, "with --from-offsite: give up this machine's store, whose disks are dead")
-	jobcmd.ConfigFlag(c)
+	unattended.ConfigFlag(fl, &f.config)
 }
 
-func (f *moveFlags) define(c *cobra.Command) {
-	fl := c.Flags()
+func (f *moveFlags) define(fl *pflag.FlagSet) {
 	cli.TermFlag(fl, &f.strict, "strict-holds", "", "how far ahead a strict hold may end, such as 7y (default: the old vault's)")
 	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time`, or newest (default: as in the last run, or newest)")
 	fl.BoolVar(&f.noSwitch, "no-switch", false, "carry and read back, but go on using the old vault")
@@ -245,7 +244,7 @@ func (m *mover) choose() (err error) {
 }
 
 func (m *mover) readFiles() error {
-	files, err := jobcmd.FindJobs(m.session.cmd)
+	files, err := unattended.FindJobs(m.session.config)
 	if err == nil {
 		m.plan.Home, err = cli.Home()
 	}

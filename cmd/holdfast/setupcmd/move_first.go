@@ -114,7 +114,7 @@ func (s *installer) startMove(ctx context.Context, paths []string) (done bool, _
 
 // mover returns a move that takes the flags which both commands have.
 func (s *installer) mover() *mover {
-	m := newMover(&session{App: s.session.App, flags: s.session.flags, cmd: s.session.cmd, plan: &setup.Plan{Request: s.plan.Request}})
+	m := newMover(&session{App: s.session.App, flags: s.session.flags, set: s.session.set, plan: &setup.Plan{Request: s.plan.Request}})
 	m.ofSetup, m.plan.Phrase = true, ""
 	for i, t := range waitingTimes {
 		m.plan.Times[i] = prose.Mark(s.session.given(t.flag), s.plan.Times[i]) // the others are the old vault's
@@ -130,14 +130,14 @@ func (s *installer) adopt(m *mover) {
 	s.plan.FormerKit, s.plan.Phrase, s.plan.Name, s.plan.KitFile, s.session.Vault = s.plan.Phrase, "", "", "", m.plan.Name
 	s.plan.Guardians, s.plan.Operators = nil, nil
 	for _, used := range []string{"kit", "guardian", "threshold", "operator"} {
-		s.session.cmd.Flag(used).Changed = false
+		s.session.set.Lookup(used).Changed = false
 	}
 }
 
 // typed returns this command line, without the flags that a hint adds. A placeholder stands for a value that may be secret.
 func (s *installer) typed(paths []string) remedy.Command {
 	line := append(remedy.Command{"setup"}, paths...)
-	s.session.cmd.Flags().Visit(func(f *pflag.Flag) {
+	s.session.set.Visit(func(f *pflag.Flag) {
 		list, isList := f.Value.(pflag.SliceValue)
 		switch {
 		case slices.Contains([]string{moveFlag, leaveHistoryFlag, "allow-few-operators"}, f.Name):

@@ -60,7 +60,7 @@ func (m *mover) checkFromOffsite() error {
 	if m.session.from.Address == "" && needsCopy {
 		return exit.Usagef("--store, --start-over, --phrase-file, --share and --copy-to need --%s", fromOffsiteFlag)
 	}
-	return cmp.Or(m.session.from.Check(m.session.cmd.Flags()), m.session.checkBranches())
+	return cmp.Or(m.session.from.Check(m.session.set), m.session.checkBranches())
 }
 
 // moveFromCopy is run for a copy. A download in the cache goes when the move is finished.
@@ -307,7 +307,7 @@ func (s *installer) startFromCopy(ctx context.Context, paths []string) (done boo
 		if len(s.session.leave)+len(s.session.skip) > 0 && !s.session.mayMove {
 			return false, exit.Usagef("--leave and --skip need --%s or --%s", fromOffsiteFlag, moveFlag)
 		}
-		return false, cmp.Or(s.session.from.Check(s.session.cmd.Flags()), s.session.checkBranches())
+		return false, cmp.Or(s.session.from.Check(s.session.set), s.session.checkBranches())
 	}
 	if err := s.checkBeforeMove(ctx, paths); err != nil {
 		return false, err

@@ -63,7 +63,7 @@ func (m *mover) warnOfLateFlags() {
 		"retention": has.Retention, "cooling-off": has.Cooling, "trash": has.Trash,
 		"expiry-after": time.Duration(has.Expiry.After) * time.Second, "strict-holds": has.StrictHolds,
 	} {
-		want, err := cli.ParseSpan(m.session.cmd.Flag(flag).Value.String())
+		want, err := cli.ParseSpan(m.session.set.Lookup(flag).Value.String())
 		differs := err != nil || want != is
 		if differs && m.session.given(flag) && m.shown == "" {
 			m.session.Warn("the new vault exists, so --%s has no effect; to alter it: %v%s",

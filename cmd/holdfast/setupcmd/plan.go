@@ -12,8 +12,8 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
-	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
@@ -34,7 +34,7 @@ func (s *session) beginPlan() {
 // read checks the paths, the flags and the files that they name. It asks no node.
 func (s *session) read(ctx context.Context, paths []string) (err error) {
 	s.beginPlan()
-	files, err := jobcmd.FindJobs(s.cmd)
+	files, err := unattended.FindJobs(s.config)
 	if err == nil {
 		s.plan.Home, err = cli.Home()
 	}

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/cmd/holdfast/guarding"
-	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
@@ -29,15 +29,15 @@ const defaultSchedule = "daily 03:30"
 
 // flags are the flags of setup that are no part of its setup.Request.
 type flags struct {
-	language, savedKeys        string
-	bootstrap, revoke          []string
-	leave, skip                []string
-	pastFlags                  vaultcmd.LongPastFlags
-	pastPreset                 longpast.Rule // applies where pastFlags say nothing
-	offsite                    offsiteFlags
-	from                       fromcopy.Flags
-	timers                     unattended.Flags // with --dry-run
-	yes, mayMove, leaveHistory bool
+	language, savedKeys, config string
+	bootstrap, revoke           []string
+	leave, skip                 []string
+	pastFlags                   vaultcmd.LongPastFlags
+	pastPreset                  longpast.Rule // applies where pastFlags say nothing
+	offsite                     offsiteFlags
+	from                        fromcopy.Flags
+	timers                      unattended.Flags // with --dry-run
+	yes, mayMove, leaveHistory  bool
 }
 
 // scheduleFlag is the text of a valid schedule.
@@ -66,7 +66,7 @@ func Command(a *cli.App) *cobra.Command {
 			if continuesJobs || homeless == nil && resume.Any(h) { // the jobs name the paths
 				return nil
 			}
-			return needsPaths(c, paths)
+			return needsPaths(paths)
 		},
 		Long: "Asks a few questions. Then creates a vault and its kit, tests the notifications, schedules\n" +
 			"the backups, makes the first one, and schedules a weekly test of restoring.\n\n" +
@@ -84,34 +84,33 @@ func Command(a *cli.App) *cobra.Command {
 			"Exit code 8 means that the backup is saved, but another step has failed.",
 		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
-			shared := &session{App: a, flags: f, cmd: c, plan: &setup.Plan{Request: request}}
+			shared := &session{App: a, flags: f, set: c.Flags(), plan: &setup.Plan{Request: request}}
 			s := &installer{session: shared, plan: shared.plan, lost: &resumer{session: shared, plan: shared.plan}}
 			shared.timers.Lingers = true // scheduleStep sees to it
 			return s.run(c.Context(), paths)
 		},
 	}
-	f.define(c, &request)
+	f.define(c.Flags(), &request)
 	return c
 }
 
 // needsPaths shows the ways to start to a person who has typed only the verb.
-func needsPaths(_ *cobra.Command, paths []string) error {
+func needsPaths(paths []string) error {
 	if len(paths) > 0 {
 		return nil
 	}
 	return exit.WithRemedy(errors.New("name the folders to back up: holdfast setup PATH"), exit.Usage, exit.Explain(errNowhere()).Hint...)
 }
 
-func (f *flags) define(c *cobra.Command, r *setup.Request) {
-	fl := c.Flags()
+func (f *flags) define(fl *pflag.FlagSet, r *setup.Request) {
 	fl.BoolVar(&f.yes, "yes", false, "take the default for every question that no flag answers")
-	(*thisstore.Folders)(&r.Store).Flag(c, "start alone, and keep the backups in this `folder`; repeat for up to 4 disks")
+	(*thisstore.Folders)(&r.Store).Flag(fl, "start alone, and keep the backups in this `folder`; repeat for up to 4 disks")
 	fl.BoolVar(&r.StartOver, "start-over", false, "the store's disks are dead: begin a new vault in --store, and keep the jobs")
 	fl.StringArrayVar(&r.Exclude, "exclude", nil, "leave out this `pattern`: *.tmp anywhere, /srv/tmp from the root; can be repeated")
 	fl.StringVar(&r.IgnoreFile, "ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
 	fl.StringVar(&r.Name, "name", "", "name of the vault (default: after the first PATH, or the kit's)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file with one address per line")
-	f.defineVault(c, r)
+	f.defineVault(fl, r)
 	f.defineTimes(fl, r)
 	f.offsite.define(fl)
 	f.defineFromOffsite(fl)
@@ -127,23 +126,22 @@ func (f *flags) define(c *cobra.Command, r *setup.Request) {
 	r.Schedule = defaultSchedule
 	fl.Var((*scheduleFlag)(&r.Schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
 	fl.BoolVar(&r.NoSchedule, "no-schedule", false, "install no timer: another program starts the backups")
-	f.timers.Add(c, unattended.Schedulers)
+	f.timers.Add(fl, unattended.Schedulers)
 	fl.Lookup("dry-run").Usage = "only show where the data would go, the waiting times and the defaults"
-	unattended.RouteFlags(c, &r.Tell)
+	unattended.RouteFlags(fl, &r.Tell)
 	fl.BoolVar(&r.NoNotify, "no-notify", false, "tell no one when a backup fails")
-	jobcmd.ConfigFlag(c)
+	unattended.ConfigFlag(fl, &f.config)
 }
 
 // defineVault adds the flags about a new vault that setup and vault move share.
-func (f *flags) defineVault(c *cobra.Command, r *setup.Request) {
-	fl := c.Flags()
+func (f *flags) defineVault(fl *pflag.FlagSet, r *setup.Request) {
 	fl.StringArrayVar(&r.Operators, "operator", nil, "an operator to store with, by name or fingerprint; repeat for each (default: all)")
 	fl.BoolVar(&r.AllowFew, "allow-few-operators", false, "create the vault even with fewer than 4 operators")
 	fl.StringSliceVar(&r.Guardians, "guardian", nil, guarding.NameHelp+"; repeat for each guardian, at least twice")
 	fl.IntVar(&r.Threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
 	fl.BoolVar(&r.NoGuardians, "no-guardians", false, "create the vault without guardians")
 	fl.StringVar(&r.KitFile, "kit", "", "where to write the kit (default: the folder kit in holdfast's home folder)")
-	guarding.LanguageFlag(c, &f.language)
+	guarding.LanguageFlag(fl, &f.language)
 }
 
 // session is what setup, vault move and a gateway's first start share: the plan, the terminal, the questions about a
@@ -151,7 +149,7 @@ func (f *flags) defineVault(c *cobra.Command, r *setup.Request) {
 type session struct {
 	*cli.App
 	flags
-	cmd  *cobra.Command
+	set  *pflag.FlagSet // in which the flags are defined
 	plan *setup.Plan
 	report
 
@@ -171,7 +169,7 @@ type installer struct {
 
 func (s *session) folders() thisstore.Folders { return s.plan.Store }
 
-func (s *session) given(flag string) bool { return s.cmd.Flags().Changed(flag) }
+func (s *session) given(flag string) bool { return s.set.Changed(flag) }
 
 func (s *session) now() time.Time { return s.Options().WithDefaults().Now() }
 
@@ -204,7 +202,7 @@ func (s *installer) run(ctx context.Context, paths []string) error {
 			remedy.Stepf("add --phrase-file KIT; or rebuild only the node: %v", remedy.Command{"node", "resume", "--saved-keys", "FILE"}))
 	}
 	if s.plan.Start == setup.StartNew && !s.plan.StartOver && len(paths) == 0 {
-		return needsPaths(s.session.cmd, paths)
+		return needsPaths(paths)
 	}
 	s.session.brief = s.fitsOneScreen()
 	if err := s.decide(ctx); err != nil {

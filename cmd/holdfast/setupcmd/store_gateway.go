@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/app/move"
 	"holdfast/app/setup"
@@ -44,11 +45,11 @@ type gatewayStart struct {
 
 // NewGatewayVault returns one with setup's defaults.
 func NewGatewayVault() GatewayVault {
-	s := &session{cmd: &cobra.Command{}, plan: &setup.Plan{}}
-	s.define(s.cmd, &s.plan.Request)
-	s.cmd.Flags().BoolVar(&s.plan.Churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, monthly states and the alarm for losses")
-	s.cmd.Flags().BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
-	s.cmd.Flags().BoolVar(&s.offsite.further, destination.FurtherFlag, false, "begin a further vault although the off-site copy holds an earlier one")
+	s := &session{set: pflag.NewFlagSet("", pflag.ContinueOnError), plan: &setup.Plan{}}
+	s.define(s.set, &s.plan.Request)
+	s.set.BoolVar(&s.plan.Churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, monthly states and the alarm for losses")
+	s.set.BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
+	s.set.BoolVar(&s.offsite.further, destination.FurtherFlag, false, "begin a further vault although the off-site copy holds an earlier one")
 	return GatewayVault{gatewayStart{s, s.plan}}
 }
 
@@ -59,7 +60,7 @@ func (g GatewayVault) Flags(c *cobra.Command) []string {
 		names = append(names, t.flag)
 	}
 	for _, name := range names {
-		c.Flags().AddFlag(g.s.session.cmd.Flag(name))
+		c.Flags().AddFlag(g.s.session.set.Lookup(name))
 	}
 	return names
 }

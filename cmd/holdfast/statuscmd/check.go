@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -78,11 +79,11 @@ func CheckCommand(a *cli.App) *cobra.Command {
 }
 
 var (
-	errBadShards = exit.NodesError{Network: "some shards are missing or wrong; everything can still be read", Disks: "some spare data is missing or damaged; everything can still be read"}
-	errDoubtful  = exit.NodesError{Network: "some shards are missing or wrong; whether everything can be read is in doubt", Disks: "some pieces are missing or damaged; whether everything can be read is in doubt"}
-	errReach     = exit.NodesError{Network: "some segments cannot be rebuilt from the nodes that answer now", Disks: "some data cannot be read from the disks now"}
+	errBadShards = diagnosis.NodesError{Network: "some shards are missing or wrong; everything can still be read", Disks: "some spare data is missing or damaged; everything can still be read"}
+	errDoubtful  = diagnosis.NodesError{Network: "some shards are missing or wrong; whether everything can be read is in doubt", Disks: "some pieces are missing or damaged; whether everything can be read is in doubt"}
+	errReach     = diagnosis.NodesError{Network: "some segments cannot be rebuilt from the nodes that answer now", Disks: "some data cannot be read from the disks now"}
 	errLostItems = errors.New("some data is lost; the items are listed above")
-	errGoneItems = exit.NodesError{Network: "the nodes have lost some data; the items are listed above", Disks: "the disks have lost some data; the items are listed above"}
+	errGoneItems = diagnosis.NodesError{Network: "the nodes have lost some data; the items are listed above", Disks: "the disks have lost some data; the items are listed above"}
 	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )
@@ -197,7 +198,7 @@ func incomplete(f status.Findings) error {
 	case health.DoubtsBuckets(f):
 		return exit.AwaitNodes(f.Doubt, exit.Network, remedy.Stepf("try again when more operators answer; %v gives the reason", remedy.Command{"status"}))
 	case f.Doubt != nil:
-		return exit.AwaitNodes(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, remedy.Stepf("try again when more operators answer; %v names the silent ones", remedy.Command{"status"}))
+		return exit.AwaitNodes(diagnosis.WorkError{Work: "only the known snapshots were checked", Err: f.Doubt}, exit.Network, remedy.Stepf("try again when more operators answer; %v names the silent ones", remedy.Command{"status"}))
 	}
 	return nil
 }

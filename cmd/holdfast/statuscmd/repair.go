@@ -44,7 +44,7 @@ func RepairCommand(a *cli.App) *cobra.Command {
 			return runRepair(progress.WithSteps(c.Context(), a), a, timeout)
 		},
 	}
-	cli.SpanFlag(c, &timeout, "timeout", defaultRepairTimeout, "give up after this long without progress, such as 1h")
+	cli.SpanFlag(c.Flags(), &timeout, "timeout", defaultRepairTimeout, "give up after this long without progress, such as 1h")
 	return c
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/app/messages"
 	"holdfast/app/space"
 	"holdfast/cmd/holdfast/access"
@@ -105,7 +106,7 @@ func viewOf(f health.Facts) statusView { return statusView{Facts: f, concerns: f
 
 // printStatus chooses the form. All forms end with the same error.
 func printStatus(ctx context.Context, a *cli.App, s *vault.Session, v statusView, verbose bool) error {
-	ways, stuck := a.WaysOnFor(s)
+	ways, stuck := diagnosis.WaysOnFor(s)
 	if stuck {
 		v.waysOn = ways.Write
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -30,8 +30,8 @@ func Of(a *cli.App) (ownstore.Store, error) {
 type Folders []string
 
 // Flag adds --store to a command.
-func (f *Folders) Flag(c *cobra.Command, usage string) {
-	c.Flags().StringArrayVar((*[]string)(f), "store", nil, usage)
+func (f *Folders) Flag(fl *pflag.FlagSet, usage string) {
+	fl.StringArrayVar((*[]string)(f), "store", nil, usage)
 }
 
 // PathOf returns the folder that a person means, who may have named the store's own part of it.
@@ -123,7 +123,7 @@ func Explain(err error) error {
 	if err == nil {
 		return nil
 	}
-	if obstacle := new(ownstore.ObstacleError); errors.As(err, obstacle) && !errors.As(err, new(exit.Hinted)) {
+	if obstacle := new(ownstore.ObstacleError); errors.As(err, obstacle) && !errors.As(err, new(remedy.Error)) {
 		return explainObstacle(err, obstacle.Path)
 	}
 	hinted := explain(err)

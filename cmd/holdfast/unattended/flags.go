@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -26,16 +27,16 @@ type Flags struct {
 }
 
 // Add adds the flags to a command. Schedulers lists the values of --scheduler for its help.
-func (f *Flags) Add(c *cobra.Command, schedulers string) {
-	f.AddForService(c, schedulers)
-	cli.SpanFlag(c, &f.Wait, waitFlag, NetworkWait, "how long each scheduled run waits for the vault's machines to answer; 0s for not at all")
+func (f *Flags) Add(fl *pflag.FlagSet, schedulers string) {
+	f.AddForService(fl, schedulers)
+	cli.SpanFlag(fl, &f.Wait, waitFlag, NetworkWait, "how long each scheduled run waits for the vault's machines to answer; 0s for not at all")
 }
 
 // AddForService adds those of the flags that a service has too.
-func (f *Flags) AddForService(c *cobra.Command, schedulers string) {
-	c.Flags().StringVar((*string)(&f.Scheduler), "scheduler", "", schedulers+" (default: this machine's)")
-	c.Flags().BoolVar(&f.User, "user", os.Geteuid() != 0, "install for this user instead of system-wide")
-	c.Flags().BoolVarP(&f.Dry, "dry-run", "n", false, "only print what would be written")
+func (f *Flags) AddForService(fl *pflag.FlagSet, schedulers string) {
+	fl.StringVar((*string)(&f.Scheduler), "scheduler", "", schedulers+" (default: this machine's)")
+	fl.BoolVar(&f.User, "user", os.Geteuid() != 0, "install for this user instead of system-wide")
+	fl.BoolVarP(&f.Dry, "dry-run", "n", false, "only print what would be written")
 }
 
 // Schedulers is the usual argument of Add.
@@ -59,7 +60,7 @@ func UserFlag(c *cobra.Command, user *bool) {
 
 // WaitFlag adds the flag by which a timer's command waits.
 func WaitFlag(c *cobra.Command, wait *time.Duration) {
-	cli.SpanFlag(c, wait, waitFlag, 0, "first wait up to this long for the vault's machines to answer, such as 10m; timers set it")
+	cli.SpanFlag(c.Flags(), wait, waitFlag, 0, "first wait up to this long for the vault's machines to answer, such as 10m; timers set it")
 	c.Flags().Lookup(waitFlag).DefValue = "" // or help shows 0s
 }
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
@@ -23,14 +23,14 @@ import (
 const EnvConfig = jobs.EnvConfig
 
 // RouteFlags adds the flags that have the names of the keys of [notify].
-func RouteFlags(c *cobra.Command, t *notify.Config) {
+func RouteFlags(fl *pflag.FlagSet, t *notify.Config) {
 	for _, s := range t.Settings() {
 		switch {
 		case s.Route == "":
 		case s.Form == notify.FormAddresses:
-			c.Flags().StringSliceVar(&t.Mail, s.Key, nil, s.Usage)
+			fl.StringSliceVar(&t.Mail, s.Key, nil, s.Usage)
 		default:
-			c.Flags().StringVar(s.Text, s.Key, s.Default, s.Usage)
+			fl.StringVar(s.Text, s.Key, s.Default, s.Usage)
 		}
 	}
 }

@@ -93,7 +93,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	fl.BoolVar(&f.yes, "yes", false, "do not ask for confirmation, or for words of the kit")
 	fl.BoolVar(&f.noPaper, "no-paper", false, "write neither the kit's page for printing nor the guardians' cards")
 	fl.StringVar(&f.pointer, "pointer", "", access.KitPointerHelp)
-	guarding.LanguageFlag(c, &f.language)
+	guarding.LanguageFlag(c.Flags(), &f.language)
 	return c
 }
 

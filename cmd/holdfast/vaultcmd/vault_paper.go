@@ -48,7 +48,7 @@ func vaultPaper(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.pointer, "pointer", "", access.KitPointerHelp)
 	fl.BoolVar(&f.printed, "printed", false, "ask for three words of your copy, then remove the kit that setup has left here")
 	fl.BoolVar(&f.noted, "noted", false, "confirm that you have written the missing disks, copies or addresses on your paper")
-	guarding.LanguageFlag(c, &f.language)
+	guarding.LanguageFlag(c.Flags(), &f.language)
 	return c
 }
 

@@ -23,6 +23,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
+	"holdfast/offsite"
 	"holdfast/recovery/drill"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
@@ -53,7 +54,7 @@ func (f *drillFlags) add(a *cli.App, c *cobra.Command) {
 	fl.BoolVar(&f.all, "all", false, "restore all files instead of a sample")
 	fl.StringVar(&f.scratch, "scratch", "", "write the files into a new folder in this one, and remove it afterwards")
 	fl.StringVar(&f.command, "exec", "", "shell command that checks the files in $"+envDrillDir+"; needs --scratch; implies --all unless --sample is given")
-	cli.SpanFlag(c, &f.limit, "exec-timeout", 6*time.Hour, "the drill fails if the command of --exec runs longer than this")
+	cli.SpanFlag(c.Flags(), &f.limit, "exec-timeout", 6*time.Hour, "the drill fails if the command of --exec runs longer than this")
 }
 
 func DrillCommand(a *cli.App) *cobra.Command {
@@ -106,7 +107,7 @@ func DrillCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	f.add(a, c)
-	cli.SpanFlag(c, &f.every, "schedule", 0, "for a job that starts hourly: drill only once in this interval, such as 7d, and alarm if that stops")
+	cli.SpanFlag(c.Flags(), &f.every, "schedule", 0, "for a job that starts hourly: drill only once in this interval, such as 7d, and alarm if that stops")
 	c.Flags().Lookup("schedule").DefValue = "" // or help shows 0s
 	c.Flags().BoolVar(&guardians, "as-guardians", false, "take the key from guardians' shares, without showing or saving it")
 	c.Flags().StringArrayVar(&shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")

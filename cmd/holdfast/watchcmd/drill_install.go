@@ -78,8 +78,8 @@ func drillInstall(a *cli.App) *cobra.Command {
 		},
 	}
 	f.add(a, c)
-	cli.SpanFlag(c, &f.every, "every", drillWeek, "time between drills, such as 7d")
-	with.Add(c, unattended.Schedulers)
+	cli.SpanFlag(c.Flags(), &f.every, "every", drillWeek, "time between drills, such as 7d")
+	with.Add(c.Flags(), unattended.Schedulers)
 	return c
 }
 

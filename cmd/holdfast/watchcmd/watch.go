@@ -39,7 +39,7 @@ type WatchFlags struct {
 
 func (f *WatchFlags) add(c *cobra.Command) {
 	f.Place.Add(c)
-	unattended.RouteFlags(c, &f.Tell)
+	unattended.RouteFlags(c.Flags(), &f.Tell)
 	f.config.add(c)
 }
 
@@ -89,7 +89,7 @@ func WatchCommand(a *cli.App) *cobra.Command {
 		},
 	}
 	f.add(c)
-	cli.SpanFlag(c, &f.every, "every", 15*time.Minute, "time between checks, such as 15m")
+	cli.SpanFlag(c.Flags(), &f.every, "every", 15*time.Minute, "time between checks, such as 15m")
 	c.Flags().BoolVar(&f.once, "once", false, "check once, then exit")
 	unattended.WaitFlag(c, &f.wait)
 	c.AddCommand(guarding.Learning(a, watchInstall(a), false), watchTest(a), watchRemove(a))

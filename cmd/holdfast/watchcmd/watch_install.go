@@ -64,8 +64,8 @@ func watchInstall(a *cli.App) *cobra.Command {
 		},
 	}
 	f.add(c)
-	cli.SpanFlag(c, &f.every, "every", 15*time.Minute, "time between checks, such as 15m")
-	with.Add(c, unattended.Schedulers)
+	cli.SpanFlag(c.Flags(), &f.every, "every", 15*time.Minute, "time between checks, such as 15m")
+	with.Add(c.Flags(), unattended.Schedulers)
 	return c
 }
 

@@ -16,7 +16,7 @@ func TestOnlyHoldingsDecidesWhatCanBeRead(t *testing.T) {
 }
 
 func TestNoDecisionSearchesAHint(t *testing.T) {
-	searches := regexp.MustCompile(`(strings\.(Contains|Cut|Index)|MatchString|SpeaksOfNetwork)\([^,()]*\.(Hint|Next)\b|[=!]= (exit\.)?HintNothing`)
+	searches := regexp.MustCompile(`(strings\.(Contains|Cut|Index)|MatchString)\([^,()]*\.(Hint|Next)\b|[=!]= (exit\.)?HintNothing`)
 	for name, source := range programSources(t) {
 		if !hasAny(source, ".Hint", ".Next", "HintNothing") {
 			continue

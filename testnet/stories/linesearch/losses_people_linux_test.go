@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
 	"holdfast/testnet/stories/streettest"
@@ -151,7 +150,7 @@ func (p *person) follow(failed streettest.Result, args []string) []string {
 		return append(args, flag[1])
 	}
 	for _, r := range failed.Advice.Failure.Plan {
-		if r.Kind == situation.KindOf(status.StepMoreSpace) || r.Kind == exit.AskForSpace {
+		if r.Kind == situation.KindOf(status.StepMoreSpace) || r.Kind == situation.AskForSpace {
 			p.askForRoom(r)
 			return args
 		}

@@ -1,10 +1,10 @@
-package cli
+package diagnosis
 
 import (
 	"slices"
 
-	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
+	"holdfast/internal/errkind"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/p2p/poll"
@@ -16,46 +16,44 @@ import (
 // SPEC: A command that needs the disk names the job, and offers to start over only after such a job has failed.
 
 // RefuseUnmounted returns that error at once if no part of a vault is within reach, and otherwise nil.
-func (a *App) RefuseUnmounted(vault string) error {
-	by, isAway := a.betweenRuns(vault)
-	h, noHome := Home()
-	if !isAway || noHome != nil || a.CheckOnly {
+func (r Request) RefuseUnmounted(vault string) error {
+	by, isAway := r.betweenRuns(vault)
+	if !isAway || r.Home.Dir == "" {
 		return nil
 	}
-	store := situation.OfProfile(h, vault)
+	store := situation.OfProfile(r.Home, vault)
 	if !store.Alone || len(store.Faulty()) < len(store.Folders) {
 		return nil
 	}
-	return a.unmountedError(by, exit.WithRemedy(poll.ErrNetwork, exit.Network, store.Next()...))
+	return r.unmountedError(by, remedy.Fail(poll.ErrNetwork, errkind.Network, store.Next()...))
 }
 
 // withUnmounter rewords a failure that a missing disk explains, if a job has unmounted that disk.
-func (a *App) withUnmounter(err error) error {
-	if !exit.PlanOf(err).Has(situation.PlugIn) {
+func (r Request) withUnmounter(err error) error {
+	if !r.planOf(err).Has(situation.PlugIn) {
 		return err
 	}
-	if by, isAway := a.betweenRuns(a.VaultRef()); isAway {
-		return a.unmountedError(by, err)
+	if by, isAway := r.betweenRuns(r.Vault); isAway {
+		return r.unmountedError(by, err)
 	}
 	return err
 }
 
 // betweenRuns is UnmountedBy, except during a run of that job, which should have mounted the disk.
-func (a *App) betweenRuns(vault string) (_ jobs.State, isAway bool) {
-	if a.UnmountedBy == nil {
+func (r Request) betweenRuns(vault string) (_ jobs.State, isAway bool) {
+	if r.UnmountedBy == nil {
 		return jobs.State{}, false
 	}
-	by, isAway := a.UnmountedBy(vault)
+	by, isAway := r.UnmountedBy(vault)
 	return by, isAway && !by.Open
 }
 
-func (a *App) unmountedError(by jobs.State, missing error) error {
+func (r Request) unmountedError(by jobs.State, missing error) error {
 	plan := remedy.Plan{{Kind: situation.PlugIn, Names: by.Unmounted, Text: "mount that disk, and try again; the job's hooks are in " + by.File}}
-	h, _ := Home() // the job was found there
-	mayBeDead := slices.ContainsFunc(jobs.OpenBook(h.Dir).Look(a.Clock()), func(s jobs.State) bool { return s.ExcusesDisk() && s.Error != "" })
+	mayBeDead := slices.ContainsFunc(jobs.OpenBook(r.Home.Dir).Look(r.Now()), func(s jobs.State) bool { return s.ExcusesDisk() && s.Error != "" })
 	if mayBeDead {
-		plan = append(plan, slices.DeleteFunc(exit.PlanOf(missing), func(r remedy.Remedy) bool { return r.Kind == situation.PlugIn })...)
+		plan = append(plan, slices.DeleteFunc(r.planOf(missing), func(step remedy.Remedy) bool { return step.Kind == situation.PlugIn })...)
 	}
 	text := "job " + by.Name + " has unmounted the disk with " + prose.Some(by.Unmounted)
-	return exit.WithRemedy(FolderError{text, missing}, exit.Explain(missing).Exit, plan...)
+	return remedy.Fail(FolderError{text, missing}, r.kindOf(missing), plan...)
 }

@@ -1,4 +1,4 @@
-package cli
+package diagnosis
 
 import (
 	"errors"
@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"holdfast/app/messages"
-	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
+	"holdfast/internal/errkind"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
@@ -23,9 +23,9 @@ import (
 	"holdfast/vault/status"
 )
 
-// waysOn is what can be done about a vault in which too few members vote. Whether the silent ones are
+// WaysOn is what can be done about a vault in which too few members vote. Whether the silent ones are
 // gone for good is known only to their operators.
-type waysOn struct {
+type WaysOn struct {
 	silent []string // empty if all answer, and too many have lost their votes
 	store  situation.Store
 	Ways   []messages.Way
@@ -35,7 +35,7 @@ type waysOn struct {
 }
 
 // WaysOnFor returns none while enough members voted in the last Sync. It works on a closed session too.
-func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
+func WaysOnFor(s *vault.Session) (w WaysOn, stuck bool) {
 	v := s.Replica.Voters()
 	if len(s.Replica.Heard()) == 0 || v.Accept() || oldvault.Is(s.Replica.Home, s.Replica.Name()) {
 		return w, false
@@ -136,11 +136,6 @@ func freeName(s *vault.Session, wanted string) string {
 	return name
 }
 
-// AnsweringAddress returns where this machine reaches a member that has answered.
-func AnsweringAddress(s *vault.Session) string {
-	return append(s.Replica.AnsweringAddrs(), "ADDR")[0]
-}
-
 // exactSpan writes whole seconds as a flag takes them.
 func exactSpan(d time.Duration) string {
 	switch {
@@ -153,7 +148,7 @@ func exactSpan(d time.Duration) string {
 }
 
 // Plan sums the ways up, for a hint or an alarm.
-func (w waysOn) Plan() remedy.Plan {
+func (w WaysOn) Plan() remedy.Plan {
 	hasNoOperators := w.store.Alone || w.store.Elsewhere
 	switch {
 	case w.store.HasFault(), hasNoOperators && len(w.silent) > 0:
@@ -173,12 +168,52 @@ func (w waysOn) Plan() remedy.Plan {
 	return remedy.Plan{move}
 }
 
-func (w waysOn) gone() string {
+func (w WaysOn) gone() string {
 	return "the nodes of " + prose.Some(w.silent) + " are gone for good"
 }
 
+// withWaysOn adds the ways on to a failure that a vault's lack of a quorum explains, or the kept room.
+func (r Request) withWaysOn(s *vault.Session, err error) error {
+	if err != nil && r.planOf(err).Has(situation.AllowVault) {
+		return remedy.Fail(err, errkind.Full, situation.ForKeptRoom(s.Replica.Vault().String(), s.Replica.Voters().Accept())...)
+	}
+	rescueWaits := errors.Is(err, charters.ErrWaits) && s.Replica.Voters().MayLose() < 0
+	if !rescueWaits && !errors.Is(err, poll.ErrNoQuorum) && !errors.Is(err, poll.ErrTooFewNodes) && !errors.Is(err, replica.ErrVotesLost) {
+		return err
+	}
+	w, stuck := WaysOnFor(s)
+	if !stuck {
+		return err
+	}
+	kind, hint := r.Classify(err)
+	if w.store.HasFault() {
+		return remedy.Fail(StuckError{fmt.Errorf("%s: %w", w.store.Cause(), err), w}, kind, w.Plan()...)
+	}
+	if w.ordered != nil {
+		return remedy.Fail(StuckError{err, w}, kind, w.Plan()...)
+	}
+	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
+		return remedy.Fail(StuckError{err, w}, kind, hint...)
+	}
+	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
+		hint = remedy.Planf("stored data can be restored") // the vault would refuse new vote keys
+	}
+	if errors.Is(err, ledger.ErrFrozen) && s.Replica.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
+		hint = remedy.Planf("stored data can be restored")
+	}
+	if v := s.Replica.Voters(); v.LacksAnswers() && w.awaitsOperators() && !denial.In(err) {
+		err = stoppedError{err, v, w.silent}
+		hint = remedy.Planf("nothing was acknowledged; try again when they are back")
+	}
+	return remedy.Fail(StuckError{err, w}, kind, append(remedy.Planf("%v", hint), w.Plan()...)...)
+}
+
+func (w WaysOn) awaitsOperators() bool {
+	return len(w.silent) > 0 && !w.store.Alone && !w.store.Elsewhere
+}
+
 // Write prints the ways for a terminal of 80 columns. A command stays on one line, so that it can be copied.
-func (w waysOn) Write(printf func(format string, args ...any)) {
+func (w WaysOn) Write(printf func(format string, args ...any)) {
 	paragraph := func(indent, text string) {
 		for line := range strings.Lines(prose.Wrap(text, 79-len(indent))) {
 			printf("%s%s\n", indent, strings.TrimSuffix(line, "\n"))
@@ -205,64 +240,3 @@ func (w waysOn) Write(printf func(format string, args ...any)) {
 		}
 	}
 }
-
-// StuckError is a failure for lack of a quorum, with the ways on.
-type StuckError struct {
-	error
-	waysOn
-}
-
-func (e StuckError) Unwrap() error { return e.error }
-
-// withWaysOn adds the ways on to a failure that a vault's lack of a quorum explains, or the kept room.
-func (a *App) withWaysOn(s *vault.Session, err error) error {
-	if err != nil && exit.PlanOf(err).Has(situation.AllowVault) {
-		return exit.WithRemedy(err, exit.Full, exit.ForKeptRoom(s.Replica.Vault().String(), s.Replica.Voters().Accept())...)
-	}
-	rescueWaits := errors.Is(err, charters.ErrWaits) && s.Replica.Voters().MayLose() < 0
-	if !rescueWaits && !errors.Is(err, poll.ErrNoQuorum) && !errors.Is(err, poll.ErrTooFewNodes) && !errors.Is(err, replica.ErrVotesLost) {
-		return err
-	}
-	w, stuck := a.WaysOnFor(s)
-	if !stuck {
-		return err
-	}
-	e := exit.Explain(err)
-	if w.store.HasFault() {
-		return exit.WithRemedy(StuckError{fmt.Errorf("%s: %w", w.store.Cause(), err), w}, e.Exit, w.Plan()...)
-	}
-	if w.ordered != nil {
-		return exit.WithRemedy(StuckError{err, w}, e.Exit, w.Plan()...)
-	}
-	if errors.Is(err, charters.ErrBeyondRescue) { // its own hint names the move already
-		return exit.WithRemedy(StuckError{err, w}, e.Exit, e.Hint...)
-	}
-	if noRescue := len(w.silent) == 0 && len(w.Ways[1].Steps) == 0; noRescue && errors.Is(err, replica.ErrVotesLost) {
-		e.Hint = remedy.Planf("stored data can be restored") // the vault would refuse new vote keys
-	}
-	if errors.Is(err, ledger.ErrFrozen) && s.Replica.Voters().LacksAnswers() { // its hint names a change, which needs a quorum
-		e.Hint = remedy.Planf("stored data can be restored")
-	}
-	if v := s.Replica.Voters(); v.LacksAnswers() && w.awaitsOperators() && !denial.In(err) {
-		err = stoppedError{err, v, w.silent}
-		e.Hint = remedy.Planf("nothing was acknowledged; try again when they are back")
-	}
-	return exit.WithRemedy(StuckError{err, w}, e.Exit, append(remedy.Planf("%v", e.Hint), w.Plan()...)...)
-}
-
-func (w waysOn) awaitsOperators() bool {
-	return len(w.silent) > 0 && !w.store.Alone && !w.store.Elsewhere
-}
-
-// stoppedError names the silent members, in place of the network's words for each failed connection.
-type stoppedError struct {
-	cause  error
-	voters replica.Voters
-	silent []string
-}
-
-func (e stoppedError) Error() string {
-	return fmt.Sprintf("the vault has stopped: it needs %d of its %d members, and gets no answer from %s", e.voters.Quorum, e.voters.Members, prose.Some(e.silent))
-}
-
-func (e stoppedError) Unwrap() error { return e.cause }

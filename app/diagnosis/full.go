@@ -1,4 +1,4 @@
-package cli
+package diagnosis
 
 import (
 	"context"
@@ -6,13 +6,11 @@ import (
 	"time"
 
 	"holdfast/app/space"
-	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/vault"
-	"holdfast/vault/local"
 )
 
 // measureLimit is how long the error of a full store waits for the size of the checkpoints.
@@ -21,12 +19,11 @@ const measureLimit = 20 * time.Second
 // withLeftovers adds to the error of a full store what unfinished backups hold there, and how that space returns.
 //
 // The error of a backup that did not fit names the space that its leftovers hold, and the command that frees it.
-func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) error {
+func (r Request) withLeftovers(ctx context.Context, s *vault.Session, err error) error {
 	var full FolderError
-	e := exit.Explain(err)
 	store := ownstore.Store{Home: s.Replica.Home.Dir}
 	l, none := store.Layout()
-	if !errors.As(err, &full) || none != nil || !exit.PlanOf(err).Has(situation.SeeDeletable) {
+	if !errors.As(err, &full) || none != nil || !r.planOf(err).Has(situation.SeeDeletable) {
 		return err
 	}
 	var use ownstore.Use
@@ -38,7 +35,7 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 		return err
 	}
 	full.text += "; leftovers of failed backups hold " + prose.FormatSize(held)
-	plan := a.Situation().Enlarge("exclude what is too large; ", "to add a disk")
+	plan := r.Situation().Enlarge("exclude what is too large; ", "to add a disk")
 	if store.CheckSole(s.Replica.Charter()) == nil {
 		plan = append(plan, remedy.Remedy{
 			Kind: situation.Delete, Text: "to free the leftovers today", Command: remedy.Command{"store", "free", "--phrase-file", "KIT"}, Destroys: true,
@@ -47,14 +44,14 @@ func (a *App) withLeftovers(ctx context.Context, s *vault.Session, err error) er
 		until := use.LeftoversUntil.Local().Format(time.DateOnly)
 		plan = append(plan, remedy.Remedy{Text: prose.FormatSize(use.Leftovers) + " of the leftovers is freed by itself after " + until})
 	}
-	return exit.WithRemedy(full, e.Exit, plan...)
+	return remedy.Fail(full, r.kindOf(err), plan...)
 }
 
 // heldByCheckpoints opens the vault anew, since the command has closed it. It returns 0 if that fails.
 func heldByCheckpoints(ctx context.Context, closed *vault.Session) int64 {
 	ctx, cancel := context.WithTimeout(ctx, measureLimit)
 	defer cancel()
-	s, err := vault.Open(ctx, closed.Replica.Home, closed.Replica.Profile.Name, local.Options{Now: closed.Replica.Options.Now})
+	s, err := reopen(ctx, closed)
 	if err != nil {
 		return 0
 	}

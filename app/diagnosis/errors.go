@@ -1,0 +1,77 @@
+package diagnosis
+
+import (
+	"errors"
+	"fmt"
+
+	"holdfast/internal/prose"
+	"holdfast/vault/charters"
+	"holdfast/vault/replica"
+)
+
+// NodesError is a command's own verdict whose text speaks of nodes or shards. The owner of a store reads about his
+// disks in its place: of the one that is at fault, or else the wording for disks.
+type NodesError prose.TermsError
+
+func (e NodesError) Error() string { return e.Network }
+
+// ForDisks returns the wording for the owner of a store.
+func (e NodesError) ForDisks() string { return e.Disks }
+
+// FolderError is a failure that the folders of a lone owner's store explain.
+type FolderError struct {
+	text string
+	err  error
+}
+
+func (e FolderError) Error() string { return e.text }
+
+func (e FolderError) Unwrap() error { return e.err }
+
+// StuckError is a failure for lack of a quorum, with the ways on.
+type StuckError struct {
+	error
+	WaysOn
+}
+
+func (e StuckError) Unwrap() error { return e.error }
+
+// stoppedError names the silent members, in place of the network's words for each failed connection.
+type stoppedError struct {
+	cause  error
+	voters replica.Voters
+	silent []string
+}
+
+func (e stoppedError) Error() string {
+	return fmt.Sprintf("the vault has stopped: it needs %d of its %d members, and gets no answer from %s", e.voters.Quorum, e.voters.Members, prose.Some(e.silent))
+}
+
+func (e stoppedError) Unwrap() error { return e.cause }
+
+// WorkError says what a failure means for the command's own work. Those words stay when a store's cause takes the place
+// of the rest. Err may be nil.
+type WorkError struct {
+	Work string
+	Err  error
+}
+
+func (e WorkError) Error() string {
+	if e.Err == nil {
+		return e.Work
+	}
+	return e.Work + ": " + e.Err.Error()
+}
+
+func (e WorkError) Unwrap() error { return e.Err }
+
+// explainedBy returns an error that has the words of a cause, after those about the command's own work.
+func explainedBy(cause string, err error) FolderError {
+	if own, isWorded := errors.AsType[WorkError](err); isWorded {
+		return FolderError{own.Work + ": " + cause, err}
+	}
+	if errors.Is(err, charters.ErrUnfinished) {
+		return FolderError{charters.ErrUnfinished.Error() + ": " + cause, err}
+	}
+	return FolderError{cause, err}
+}
