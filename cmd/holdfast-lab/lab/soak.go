@@ -58,26 +58,18 @@ func soak(ctx context.Context, a *cli.App, config scenario.SoakConfig) error {
 	ctx, stop := cli.UntilOrphaned(ctx)
 	defer stop()
 	config.Log = func(text string) {
-		if a.JSON {
-			a.Emit(soakStepMessage{text})
-			return
-		}
-		a.Printf("%s\n", text)
+		a.Reportf(soakStepMessage{text}, "%s\n", text)
 	}
 	done, err := scenario.Soak(ctx, config)
 	if err != nil {
 		a.Say("the files of this run are kept in %s", config.Dir)
 		return withBugHint(err)
 	}
-	if a.JSON {
-		a.Emit(soakSummaryMessage{
-			Seed: config.Seed, Steps: done.Steps, Backups: done.Backups, Restores: done.Restores, Harmed: done.Harmed, Seasons: done.Seasons,
-			Splits: done.Splits, Left: done.Left, ClientsKilled: done.Killed, Refused: done.Refused, Snapshots: done.Snapshots,
-		})
-	} else {
-		a.Printf("seed %d: %d steps, %d backups (%d killed, %d refused), %d restores, nodes harmed %d times: all %d acknowledged snapshots read back\n",
-			config.Seed, done.Steps, done.Backups, done.Killed, done.Refused, done.Restores, done.Harmed, done.Snapshots)
-	}
+	a.Reportf(soakSummaryMessage{
+		Seed: config.Seed, Steps: done.Steps, Backups: done.Backups, Restores: done.Restores, Harmed: done.Harmed, Seasons: done.Seasons,
+		Splits: done.Splits, Left: done.Left, ClientsKilled: done.Killed, Refused: done.Refused, Snapshots: done.Snapshots,
+	}, "seed %d: %d steps, %d backups (%d killed, %d refused), %d restores, nodes harmed %d times: all %d acknowledged snapshots read back\n",
+		config.Seed, done.Steps, done.Backups, done.Killed, done.Refused, done.Restores, done.Harmed, done.Snapshots)
 	if keep {
 		return nil
 	}

@@ -208,7 +208,7 @@ func Choose(ctx context.Context, a *cli.App, verb string, all []Choice) (string,
 	switch {
 	case len(all) == 0:
 		return "", exit.WithRemedy(fmt.Errorf("there is no request to %s", verb), exit.Failed, remedy.Stepf("list all requests: %v", remedy.Command{"guardian", "requests", "--all"}))
-	case len(all) > 1 && (a.JSON || !a.CanAsk()):
+	case len(all) > 1 && !a.IsInteractive():
 		return "", exit.WithRemedy(fmt.Errorf("there are %d requests to %s", len(all), verb), exit.Usage, remedy.Stepf("add the ID of one; %v lists them",
 			remedy.Command{"guardian", "requests"}))
 	case len(all) > 1:

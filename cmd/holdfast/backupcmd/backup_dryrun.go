@@ -25,7 +25,7 @@ var errWouldLack = errors.New("the backup would be incomplete: the sources liste
 // dryRun says what a backup would store, and ends with the warnings and the exit code that its sources would cause.
 func dryRun(ctx context.Context, a *cli.App, req backup.Request) error {
 	b := &req.Backup
-	if isResticJSON := a.JSON && a.LikeRestic(); a.Verbose > 0 && !isResticJSON {
+	if a.Verbose > 0 && !a.IsResticJSON() {
 		listPreview(a, b)
 	} else {
 		followFiles(a, b, true)
@@ -46,14 +46,15 @@ func dryRun(ctx context.Context, a *cli.App, req backup.Request) error {
 	if err != nil {
 		return err
 	}
-	if stats := r.Snapshot.Stats; a.JSON {
+	stats := r.Snapshot.Stats
+	a.ReportFunc(func() cli.Message {
 		m := dryRunSummaryMessage{totals: totalsOf(stats, r.Notes, r.Snapshot.Changes)}
 		m.DryRun, m.Start, m.End, m.Duration = true, cli.Time(start), cli.Time(time.Now()), time.Since(start).Seconds()
 		m.Emptied, m.EmptiedBase64 = cli.PathsOf(r.Snapshot.Emptied)
-		a.Emit(m)
-	} else {
+		return m
+	}, func() {
 		a.Printf("would back up %s in %s, %s\n", prose.Plural(int(stats.Files), "file"), prose.Plural(int(stats.Dirs), "folder"), prose.FormatSize(stats.Bytes))
-	}
+	})
 	if unread := tellSources(a, r, "the snapshot would be empty"); unread == nil && len(r.Snapshot.Emptied) == 0 {
 		return nil
 	}

@@ -65,7 +65,7 @@ func followFiles(a *cli.App, b *backuprun.Backup, dryRun bool) *currentFiles {
 // changesSince returns restic's counts of changes since the previous snapshot, or nil, and lists the items
 // for -vv. The comparison fetches folders again, so it is made only if it was asked for.
 func changesSince(ctx context.Context, a *cli.App, s *vault.Session, r backuprun.Result, read *currentFiles) *snapshot.Changes {
-	if a.Verbose < 2 && (!a.LikeRestic() || !a.JSON || r.Snapshot.Changes != nil) {
+	if a.Verbose < 2 && (!a.IsResticJSON() || r.Snapshot.Changes != nil) {
 		return r.Snapshot.Changes
 	}
 	added, changed := map[snapshot.Type]int64{}, map[snapshot.Type]int64{}
@@ -102,4 +102,4 @@ func tellScanned(a *cli.App, stats snapshot.Stats, took time.Duration) {
 	}
 }
 
-func tellsScanned(a *cli.App) bool { return a.JSON && a.Verbose >= 2 && a.LikeRestic() }
+func tellsScanned(a *cli.App) bool { return a.IsResticJSON() && a.Verbose >= 2 }

@@ -25,17 +25,13 @@ func listPreview(a *cli.App, b *backuprun.Backup) {
 		if e.Type == snapshot.Dir {
 			name += "/"
 		}
-		switch {
-		case e.Action == snapshot.Done && a.JSON:
-			a.Emit(includedMessage{e.Path, cli.PathOf(e.Path), e.Type, e.Size})
-		case e.Action == snapshot.Done:
-			a.Printf("take  %s\n", name)
-		case e.Action == snapshot.Excluded && a.JSON:
-			a.Emit(excludedOf(e))
-		case e.Action == snapshot.Excluded:
-			a.Printf("skip  %s  (%s)\n", name, visible.Name(e.Reason))
-		case e.Action == snapshot.Failed && !a.JSON: // JSON has its errors at the end
-			a.Printf("fail  %s  (%v)\n", name, e.Err)
+		switch e.Action {
+		case snapshot.Done:
+			a.Reportf(includedMessage{e.Path, cli.PathOf(e.Path), e.Type, e.Size}, "take  %s\n", name)
+		case snapshot.Excluded:
+			a.Reportf(excludedOf(e), "skip  %s  (%s)\n", name, visible.Name(e.Reason))
+		case snapshot.Failed: // JSON has its errors at the end
+			a.Annotatef("fail  %s  (%v)\n", name, e.Err)
 		}
 	}
 }

@@ -14,21 +14,19 @@ import (
 // printBackup sums up a backup that was acknowledged. Changes is nil if they were not counted.
 func printBackup(a *cli.App, b backuprun.Backup, r backuprun.Result, took time.Duration, changes *snapshot.Changes) {
 	s, d, m := r.Snapshot.Stats, r.Durability, summaryOf(b, r, took, changes)
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	if cli.Terminal(a.Out) {
-		a.Printf("snapshot %s  %s  %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSpan(took))
-		a.Printf("%s read, %s after compression, %s sent with redundancy\n", prose.FormatSize(m.BytesRead), prose.FormatSize(s.Stored), prose.FormatSize(m.BytesPlaced-m.BytesBuilt))
-		if m.BytesBuilt > 0 {
-			a.Printf("the %s built another %s of redundancy\n", a.OutTerms("nodes", "store"), prose.FormatSize(m.BytesBuilt))
+	a.Report(m, func() {
+		if cli.Terminal(a.Out) {
+			a.Printf("snapshot %s  %s  %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSpan(took))
+			a.Printf("%s read, %s after compression, %s sent with redundancy\n", prose.FormatSize(m.BytesRead), prose.FormatSize(s.Stored), prose.FormatSize(m.BytesPlaced-m.BytesBuilt))
+			if m.BytesBuilt > 0 {
+				a.Printf("the %s built another %s of redundancy\n", a.OutTerms("nodes", "store"), prose.FormatSize(m.BytesBuilt))
+			}
+			a.Printf("%v\n", plainlyDurable(d, a.Diagnosis().UsesStore()))
+		} else { // scripts read these lines
+			a.Printf("snapshot %s  %s  %s  new %s  stored %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSize(s.Added), prose.FormatSize(s.Stored), prose.FormatSpan(took))
+			a.Printf("%s; %d of %d members have the certificate\n", durableText(d), r.Final.Acks, r.Final.Members)
 		}
-		a.Printf("%v\n", plainlyDurable(d, a.Diagnosis().UsesStore()))
-	} else { // scripts read these lines
-		a.Printf("snapshot %s  %s  %s  new %s  stored %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSize(s.Added), prose.FormatSize(s.Stored), prose.FormatSpan(took))
-		a.Printf("%s; %d of %d members have the certificate\n", durableText(d), r.Final.Acks, r.Final.Members)
-	}
+	})
 }
 
 func summaryOf(b backuprun.Backup, r backuprun.Result, took time.Duration, changes *snapshot.Changes) backupSummaryMessage {

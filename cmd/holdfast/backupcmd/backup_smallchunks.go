@@ -11,7 +11,7 @@ import (
 
 // nameSmallChunks names the setting once for each job, and once for plain backups, where a person may read it.
 func nameSmallChunks(a *cli.App, h local.Home, r backuprun.Result) {
-	if !r.SmallChunksUnused || a.Quiet || a.JSON {
+	if !r.SmallChunksUnused || !a.ShowsStatus() {
 		return
 	}
 	job, step := "", remedy.Stepf("add --small-chunks to this command")

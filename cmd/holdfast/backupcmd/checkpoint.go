@@ -32,19 +32,15 @@ func (c *checkpoints) made(s catalog.Snapshot) {
 	c.mu.Lock()
 	c.last = s.ID()[:8]
 	c.mu.Unlock()
-	if c.app.JSON {
-		c.app.Emit(checkpointMessage{SnapshotID: s.ID(), Files: s.Info.Stats.Files, Bytes: s.Info.Stats.Bytes, DataAdded: s.Info.Stats.Added})
-		return
-	}
-	c.bars.Note("checkpoint %s: %s, %s placed so far", s.ID()[:8], prose.Plural(int(s.Info.Stats.Files), "file"), prose.FormatSize(s.Info.Stats.Stored))
+	c.app.Report(checkpointMessage{SnapshotID: s.ID(), Files: s.Info.Stats.Files, Bytes: s.Info.Stats.Bytes, DataAdded: s.Info.Stats.Added}, func() {
+		c.bars.Note("checkpoint %s: %s, %s placed so far", s.ID()[:8], prose.Plural(int(s.Info.Stats.Files), "file"), prose.FormatSize(s.Info.Stats.Stored))
+	})
 }
 
 func (c *checkpoints) continues(s catalog.Snapshot) {
-	if c.app.JSON {
-		c.app.Emit(continueMessage{SnapshotID: s.ID(), Files: s.Info.Stats.Files})
-		return
-	}
-	c.bars.Note("continuing from checkpoint %s (%s)", s.ID()[:8], prose.Plural(int(s.Info.Stats.Files), "file"))
+	c.app.Report(continueMessage{SnapshotID: s.ID(), Files: s.Info.Stats.Files}, func() {
+		c.bars.Note("continuing from checkpoint %s (%s)", s.ID()[:8], prose.Plural(int(s.Info.Stats.Files), "file"))
+	})
 }
 
 // Explain adds to an error what was kept all the same.

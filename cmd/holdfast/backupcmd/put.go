@@ -125,20 +125,16 @@ func put(ctx context.Context, a *cli.App, b backuprun.Backup, args []string) err
 	}
 	cid := result.Snapshot.Object
 	for i, object := range result.Snapshot.Objects {
-		if a.JSON {
-			a.Emit(objectMessage{CID: object, SnapshotID: result.ID(), Path: cli.PathOf(args[i])})
-		} else {
-			a.Printf("%s  %s\n", object, prose.OneLine(args[i]))
+		a.Reportf(objectMessage{CID: object, SnapshotID: result.ID(), Path: cli.PathOf(args[i])}, "%s  %s\n", object, prose.OneLine(args[i]))
+	}
+	a.Report(putMessage{
+		CID: cid, SnapshotID: result.ID(), Bytes: result.Snapshot.Stats.Bytes, Seconds: time.Since(start).Seconds(),
+		Durability: result.Durability, Law: prose.ListOf(result.Law), Complete: result.Complete(),
+	}, func() {
+		if len(result.Snapshot.Objects) == 0 {
+			a.Printf("%s\n", cid)
 		}
-	}
-	if a.JSON {
-		a.Emit(putMessage{
-			CID: cid, SnapshotID: result.ID(), Bytes: result.Snapshot.Stats.Bytes, Seconds: time.Since(start).Seconds(),
-			Durability: result.Durability, Law: prose.ListOf(result.Law), Complete: result.Complete(),
-		})
-	} else if len(result.Snapshot.Objects) == 0 {
-		a.Printf("%s\n", cid)
-	}
+	})
 	announce.TellNews(ctx, a, s)
 	a.SayLaw(result.Law)
 	return a.Written(backupEnd(a, backup.Request{Backup: b}, backup.Result{Result: result}), remedy.Stepf("everything is stored; %v has the CIDs",
@@ -204,9 +200,7 @@ func get(ctx context.Context, a *cli.App, cid ident.CID, file outfile.File) erro
 	if err := file.Write(size, func(w io.Writer) error { return v.WriteObject(ctx, cid, w) }); err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(getMessage{CID: cid, Output: output, Bytes: size})
-	}
+	a.Record(getMessage{CID: cid, Output: output, Bytes: size})
 	return nil
 }
 

@@ -33,17 +33,19 @@ func tellUnreadFile(a *cli.App, s snapshot.Stats, list []snapshot.Unread) error 
 		} else if lacks == nil {
 			lacks = &u
 		}
-		if a.JSON {
-			a.EmitErr(unreadMessageOf(u))
-		} else if !u.Attributes {
-			a.WarnAs(messages.WarnUnread, "%s: %s", u.Path, u.Error)
-		}
+		a.ReportErr(unreadMessageOf(u), func() {
+			if !u.Attributes {
+				a.WarnAs(messages.WarnUnread, "%s: %s", u.Path, u.Error)
+			}
+		})
 	}
 	if missing > named {
 		a.WarnAs(messages.WarnUnread, "and %d more that could not be read", missing-named)
 	}
-	if lacks != nil && !a.JSON {
-		a.WarnAs(messages.WarnUnread, "%s saved without some extended attributes, such as %s: %s; the data is there", prose.Plural(int(s.Attributes), "file"), lacks.Path, lacks.Error)
+	if lacks != nil {
+		a.Annotate(func() {
+			a.WarnAs(messages.WarnUnread, "%s saved without some extended attributes, such as %s: %s; the data is there", prose.Plural(int(s.Attributes), "file"), lacks.Path, lacks.Error)
+		})
 	}
 	switch {
 	case missing > 0:

@@ -54,23 +54,23 @@ func createCommand(a *cli.App) *cobra.Command {
 }
 
 func printCreated(a *cli.App, m createdMessage) {
-	switch {
-	case a.JSON:
-		a.Emit(m)
-	case m.New && m.IgnorePublicACLs:
-		a.Printf("bucket %s did not exist; it is made, and ignores public ACLs\n", m.Bucket)
-	case m.New && m.AllowPublicACLs:
-		a.Printf("bucket %s did not exist; it is made, and allows public ACLs\n", m.Bucket)
-	case m.New:
-		a.Printf("bucket %s is made\n", m.Bucket)
-	case m.IgnorePublicACLs:
-		a.Printf("bucket %s ignores public ACLs now\n", m.Bucket)
-		a.Say("links and keys that relied on such an ACL get AccessDenied; uploads, signed links and the bucket's policy still work")
-		a.Printf("to undo this: %v\n", remedy.Command{"bucket", "create", m.Bucket, "--allow-public-acls"})
-	case m.AllowPublicACLs:
-		a.Printf("bucket %s allows public ACLs now, also those that its objects already have\n", m.Bucket)
-		a.Printf("to undo this: %v\n", remedy.Command{"bucket", "create", m.Bucket, "--ignore-public-acls"})
-	default:
-		a.Printf("bucket %s exists already\n", m.Bucket)
-	}
+	a.Report(m, func() {
+		switch {
+		case m.New && m.IgnorePublicACLs:
+			a.Printf("bucket %s did not exist; it is made, and ignores public ACLs\n", m.Bucket)
+		case m.New && m.AllowPublicACLs:
+			a.Printf("bucket %s did not exist; it is made, and allows public ACLs\n", m.Bucket)
+		case m.New:
+			a.Printf("bucket %s is made\n", m.Bucket)
+		case m.IgnorePublicACLs:
+			a.Printf("bucket %s ignores public ACLs now\n", m.Bucket)
+			a.Say("links and keys that relied on such an ACL get AccessDenied; uploads, signed links and the bucket's policy still work")
+			a.Printf("to undo this: %v\n", remedy.Command{"bucket", "create", m.Bucket, "--allow-public-acls"})
+		case m.AllowPublicACLs:
+			a.Printf("bucket %s allows public ACLs now, also those that its objects already have\n", m.Bucket)
+			a.Printf("to undo this: %v\n", remedy.Command{"bucket", "create", m.Bucket, "--ignore-public-acls"})
+		default:
+			a.Printf("bucket %s exists already\n", m.Bucket)
+		}
+	})
 }

@@ -81,20 +81,20 @@ func (d du) print(a *cli.App, lines *json.Decoder) error {
 		if err := lines.Decode(&u); err != nil {
 			return err
 		}
-		switch size := prose.FormatSize; {
-		case a.JSON:
-			a.Emit(prefixUsageMessage{d.Bucket, u.Prefix, u.Objects, u.Bytes, u.OldVersions, u.OldBytes, u.Markers, u.Uploads, u.UploadBytes})
-		case d.csv:
-			if first { // Excel reads UTF-8 only after a byte order mark, and any later key may need it
-				a.Printf("\uFEFFbucket,prefix,objects,bytes,old_versions,old_bytes,delete_markers,uploads,upload_bytes\n")
+		size := prose.FormatSize
+		a.Report(prefixUsageMessage{d.Bucket, u.Prefix, u.Objects, u.Bytes, u.OldVersions, u.OldBytes, u.Markers, u.Uploads, u.UploadBytes}, func() {
+			if d.csv {
+				if first { // Excel reads UTF-8 only after a byte order mark, and any later key may need it
+					a.Printf("\uFEFFbucket,prefix,objects,bytes,old_versions,old_bytes,delete_markers,uploads,upload_bytes\n")
+				}
+				a.Printf("%s,%s,%d,%d,%d,%d,%d,%d,%d\n", cli.TextCell(d.Bucket), cli.TextCell(u.Prefix),
+					u.Objects, u.Bytes, u.OldVersions, u.OldBytes, u.Markers, u.Uploads, u.UploadBytes)
+			} else {
+				if first {
+					a.Printf(columns, "OBJECTS", "SIZE", "OLD VERSIONS", "OLD SIZE", "UPLOADS", "UPLOAD SIZE", "PREFIX")
+				}
+				a.Printf(columns, u.Objects, size(u.Bytes), u.OldVersions, size(u.OldBytes), u.Uploads, size(u.UploadBytes), d.Bucket+"/"+u.Prefix)
 			}
-			a.Printf("%s,%s,%d,%d,%d,%d,%d,%d,%d\n", cli.TextCell(d.Bucket), cli.TextCell(u.Prefix),
-				u.Objects, u.Bytes, u.OldVersions, u.OldBytes, u.Markers, u.Uploads, u.UploadBytes)
-		default:
-			if first {
-				a.Printf(columns, "OBJECTS", "SIZE", "OLD VERSIONS", "OLD SIZE", "UPLOADS", "UPLOAD SIZE", "PREFIX")
-			}
-			a.Printf(columns, u.Objects, size(u.Bytes), u.OldVersions, size(u.OldBytes), u.Uploads, size(u.UploadBytes), d.Bucket+"/"+u.Prefix)
-		}
+		})
 	}
 }

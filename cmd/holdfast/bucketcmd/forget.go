@@ -145,7 +145,7 @@ func forget(ctx context.Context, a *cli.App, f bucketpast.Forgetting, phrase str
 	if len(done.Commits) > 0 {
 		deleting.SayWhatCopiesKeep(a)
 	}
-	if f.DryRun && !a.JSON && len(done.Commits) > 0 {
+	if f.DryRun && len(done.Commits) > 0 {
 		a.Say("nothing was changed; next: run the same command with --apply")
 	}
 	return cmp.Or(err, waiting(a, done.Deleted, v.Charter()))
@@ -169,7 +169,7 @@ func warnOfLosses(ctx context.Context, a *cli.App, v *bucketvault.Vault, before 
 
 func printForgotten(a *cli.App, f bucketpast.Forgetting, done bucketpast.Forgotten) {
 	d, before := done.Deleted, typed.FormatTime(f.Before)
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := forgetMessage{
 			cli.Time(f.Before.Truncate(time.Second)), len(done.Commits), done.Held, cli.TimeIfSet(done.Earliest), []string{}, d.Commits, d.Segments, f.DryRun,
 			idsOf(done.Named), idsOf(done.Staying),
@@ -177,27 +177,27 @@ func printForgotten(a *cli.App, f bucketpast.Forgetting, done bucketpast.Forgott
 		for _, k := range d.Waiting {
 			m.Waiting = append(m.Waiting, k.ID())
 		}
-		a.Emit(m)
-		return
-	}
-	if len(done.Named) > 0 {
-		printNamed(a, done.Named)
-	} else if len(done.Commits) == 0 {
-		a.Printf("no commit can go without losing a state after %s\n", before)
-	} else {
-		a.Printf("%s can go, with states from before %s\n", prose.Plural(len(done.Commits), "commit"), before)
-		if len(done.Staying) > 0 {
-			printStaying(a, done)
-		} else if !done.Earliest.IsZero() {
-			a.Printf("the earliest possible rewind is then to %s\n", typed.FormatTime(done.Earliest))
+		return m
+	}, func() {
+		if len(done.Named) > 0 {
+			printNamed(a, done.Named)
+		} else if len(done.Commits) == 0 {
+			a.Printf("no commit can go without losing a state after %s\n", before)
+		} else {
+			a.Printf("%s can go, with states from before %s\n", prose.Plural(len(done.Commits), "commit"), before)
+			if len(done.Staying) > 0 {
+				printStaying(a, done)
+			} else if !done.Earliest.IsZero() {
+				a.Printf("the earliest possible rewind is then to %s\n", typed.FormatTime(done.Earliest))
+			}
 		}
-	}
-	if done.Held > 0 {
-		a.Printf("holds keep %s more\n", prose.Plural(done.Held, "commit"))
-	}
-	if d.Commits+d.Segments > 0 {
-		a.Printf("deleted %s and %s; the space returns after the trash time\n", prose.Plural(d.Commits, "commit"), prose.Plural(d.Segments, "segment"))
-	}
+		if done.Held > 0 {
+			a.Printf("holds keep %s more\n", prose.Plural(done.Held, "commit"))
+		}
+		if d.Commits+d.Segments > 0 {
+			a.Printf("deleted %s and %s; the space returns after the trash time\n", prose.Plural(d.Commits, "commit"), prose.Plural(d.Segments, "segment"))
+		}
+	})
 }
 
 // waiting ends the command as forget does while its request has not passed.

@@ -85,11 +85,7 @@ func (p *erasurePrinter) Write(piece []byte) (int, error) {
 	if err := json.Unmarshal(p.line, &p.plan); err != nil {
 		return 0, err
 	}
-	if p.app.JSON {
-		p.app.Emit(erasureMessageOf(p.plan, p.dryRun))
-	} else {
-		printErasure(p.app, p.plan)
-	}
+	p.app.Report(erasureMessageOf(p.plan, p.dryRun), func() { printErasure(p.app, p.plan) })
 	return len(piece), nil
 }
 

@@ -55,23 +55,19 @@ func printList(a *cli.App, l gateway.Listing) {
 	}
 	width := len("BUCKET")
 	for _, b := range l.Buckets {
-		if width = max(width, len(b.Name)); a.JSON {
-			a.Emit(bucketMessage{b.Name, cli.Time(b.Created), b.Versioned, b.Locking, b.Objects, b.Bytes, b.OldVersions, b.OldBytes, l.State.Stale})
-		}
+		width = max(width, len(b.Name))
 	}
-	switch {
-	case a.JSON:
-		return
-	case len(l.Buckets) == 0:
-		a.Printf("the vault has no buckets\n")
+	if len(l.Buckets) == 0 {
+		a.Annotatef("the vault has no buckets\n")
 		a.Say("next: %v, and make a bucket with any S3 client", remedy.Command{"serve", "s3"})
-	default:
-		a.Printf("%-*s  %9s  %9s\n", width, "BUCKET", "OBJECTS", "SIZE")
+		return
 	}
+	a.Annotatef("%-*s  %9s  %9s\n", width, "BUCKET", "OBJECTS", "SIZE")
 	for _, b := range l.Buckets {
-		a.Printf("%s\n", strings.TrimRight(fmt.Sprintf("%-*s  %9d  %9s  %s", width, b.Name, b.Objects, prose.FormatSize(b.Bytes), notes(b)), " "))
+		a.Reportf(bucketMessage{b.Name, cli.Time(b.Created), b.Versioned, b.Locking, b.Objects, b.Bytes, b.OldVersions, b.OldBytes, l.State.Stale},
+			"%s\n", strings.TrimRight(fmt.Sprintf("%-*s  %9d  %9s  %s", width, b.Name, b.Objects, prose.FormatSize(b.Bytes), notes(b)), " "))
 	}
-	if l.State.Stale && len(l.Buckets) > 0 {
+	if l.State.Stale {
 		a.Say("the newest writes may be missing, since the gateway that writes has not confirmed this list")
 	}
 }

@@ -70,7 +70,7 @@ func (p putBack) run(ctx context.Context, a *cli.App) error {
 		if err != nil || p.dry || plan.Empty() {
 			return cmp.Or(err, p.end(plan))
 		}
-		if !a.CanAsk() || a.JSON {
+		if !a.IsInteractive() {
 			return exit.WithHint(errors.New("nothing was changed, since it was not confirmed"), exit.Usage, "run the same command with --yes")
 		}
 		if err := ask(ctx, a, "put them back? [y/N]", "to choose fewer, add a key prefix or --version"); err != nil {
@@ -110,10 +110,12 @@ func (p putBack) end(r gateway.PutBackResult) error {
 }
 
 func (p putBack) print(a *cli.App, r gateway.PutBackResult, dry bool) {
+	m := putBackMessage{p.Bucket, r.Chosen, messages.Count{Objects: r.Returned, Bytes: r.Bytes}, r.Relocked, r.Uncovered, r.Failed, r.Complete, dry}
+	a.Report(m, func() { p.printText(a, r, dry) })
+}
+
+func (p putBack) printText(a *cli.App, r gateway.PutBackResult, dry bool) {
 	switch {
-	case a.JSON:
-		a.Emit(putBackMessage{p.Bucket, r.Chosen, messages.Count{Objects: r.Returned, Bytes: r.Bytes}, r.Relocked, r.Uncovered, r.Failed, r.Complete, dry})
-		return
 	case r.Empty():
 		a.Printf("nothing to put back: bucket %s has these locked versions, and no delete marker hides one\n", p.Bucket)
 		return

@@ -91,15 +91,14 @@ func printQuota(a *cli.App, name string, q *table.Quota) {
 	if q != nil {
 		m = quotaMessage{name, &q.Limit, &q.Used, len(q.Uncounted) > 0}
 	}
-	switch {
-	case a.JSON:
-		a.Emit(m)
-	case q == nil:
-		a.Printf("bucket %s has no quota\n", name)
-	default:
-		a.Printf("bucket %s uses %s of its quota of %s%s\n", name, prose.FormatSize(q.Used), prose.FormatSize(q.Limit),
-			prose.Mark(q.Room() == 0, ", so uploads are refused"))
-	}
+	a.Report(m, func() {
+		if q == nil {
+			a.Printf("bucket %s has no quota\n", name)
+		} else {
+			a.Printf("bucket %s uses %s of its quota of %s%s\n", name, prose.FormatSize(q.Used), prose.FormatSize(q.Limit),
+				prose.Mark(q.Room() == 0, ", so uploads are refused"))
+		}
+	})
 	if m.Counting {
 		a.Warn("the bucket is only partly counted, and may exceed its quota; to finish: %v", remedy.Command{"bucket", "quota", name, fmt.Sprintf("%d", q.Limit)})
 	}

@@ -87,16 +87,17 @@ func (m prefixQuotaMessage) show(a *cli.App) {
 		quota = "a quota of " + prose.FormatSize(*m.Limit)
 	}
 	quota += prose.Mark(m.Exception, ", as an exception")
-	switch place := visible.Text(m.Bucket + "/" + m.Prefix); {
-	case a.JSON:
-		a.Emit(m)
-	case m.Prefix == "":
-		a.Printf("each top-level prefix of bucket %s has %s\n", m.Bucket, quota)
-	case m.Used == nil:
-		a.Printf("%s has %s\n", place, quota)
-	default:
-		a.Printf("%s uses %s and has %s\n", place, prose.FormatSize(*m.Used), quota)
-	}
+	place := visible.Text(m.Bucket + "/" + m.Prefix)
+	a.Report(m, func() {
+		switch {
+		case m.Prefix == "":
+			a.Printf("each top-level prefix of bucket %s has %s\n", m.Bucket, quota)
+		case m.Used == nil:
+			a.Printf("%s has %s\n", place, quota)
+		default:
+			a.Printf("%s uses %s and has %s\n", place, prose.FormatSize(*m.Used), quota)
+		}
+	})
 }
 
 // mentionPrefixQuotas says nothing if the gateway is of a release without them.

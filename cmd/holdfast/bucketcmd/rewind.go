@@ -94,7 +94,7 @@ func (r rewind) do(ctx context.Context, a *cli.App, t gateway.Task[gateway.Rewin
 }
 
 func (r rewind) confirm(ctx context.Context, a *cli.App) error {
-	if !a.CanAsk() || a.JSON {
+	if !a.IsInteractive() {
 		return exit.WithRemedy(errors.New("nothing was changed, since the rewind was not confirmed"), exit.Usage, remedy.Stepf("run %v", r.again().With("--yes")))
 	}
 	if r.keepsLaterWork() || len(r.Prefixes) > 0 {

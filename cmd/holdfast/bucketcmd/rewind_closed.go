@@ -37,12 +37,12 @@ func (r rewind) printClosed(a *cli.App, p bucketpast.Plan, dry bool) {
 			prose.Plural(int(p.Exposed), "object"))
 	}
 	c := r.closedAccess(p, dry)
-	if c == nil || a.JSON {
+	if c == nil {
 		return
 	}
-	a.Printf("left closed, since a rewind opens nothing: %s\n", p.Closed.Parts())
+	a.Annotatef("left closed, since a rewind opens nothing: %s\n", p.Closed.Parts())
 	if c.Reopen != "" {
-		a.Printf("--reopen opens all of that, also what you have closed on purpose:\n  %s\n", strings.Join(c.Opens, "\n  "))
-		a.Printf("only if you want all of that%s: %s\n", prose.Mark(c.Objects > 0, " (add --dry-run --list to see the objects first)"), c.Reopen)
+		a.Annotatef("--reopen opens all of that, also what you have closed on purpose:\n  %s\n", strings.Join(c.Opens, "\n  "))
+		a.Annotatef("only if you want all of that%s: %s\n", prose.Mark(c.Objects > 0, " (add --dry-run --list to see the objects first)"), c.Reopen)
 	}
 }

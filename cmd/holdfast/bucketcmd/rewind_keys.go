@@ -21,19 +21,18 @@ func (r rewind) printItems(a *cli.App, lines *json.Decoder) error {
 		}
 		action, words := actionOf(item.Kind)
 		name := item.Key + prose.Mark(item.Setting, " (of the bucket)")
-		switch {
-		case a.JSON:
-			a.Emit(messages.RewindKey{
-				Bucket: r.name, Key: item.Key, Setting: item.Setting, Action: action, Conflict: string(item.Conflict), Time: cli.TimeIfSet(item.Time), KeyID: item.Author.ID, KeyName: item.Author.Name,
-			})
-		case item.Conflict == "":
-			a.Printf("%-10s  %s\n", words, name)
-		default:
-			a.Printf("%-10s  %s\n", "conflict", name)
-			for _, line := range prose.Fold(conflictText(item), "", 76) {
-				a.Printf("    %s\n", line)
+		a.Report(messages.RewindKey{
+			Bucket: r.name, Key: item.Key, Setting: item.Setting, Action: action, Conflict: string(item.Conflict), Time: cli.TimeIfSet(item.Time), KeyID: item.Author.ID, KeyName: item.Author.Name,
+		}, func() {
+			if item.Conflict == "" {
+				a.Printf("%-10s  %s\n", words, name)
+			} else {
+				a.Printf("%-10s  %s\n", "conflict", name)
+				for _, line := range prose.Fold(conflictText(item), "", 76) {
+					a.Printf("    %s\n", line)
+				}
 			}
-		}
+		})
 	}
 }
 

@@ -46,16 +46,17 @@ func (r rewind) message(p bucketpast.Plan, dry bool) messages.Rewind {
 
 func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	left := r.leftWork(p)
-	switch {
-	case a.JSON:
+	a.ReportFunc(func() cli.Message {
 		m := r.message(p, dry)
 		m.IdleKeys, m.FurtherKeys, m.FurtherBuckets = p.Reach.Idle, left.keys, left.buckets
-		a.Emit(m)
-	case r.keepsLaterWork():
-		r.printSelected(a, p, dry)
-	default:
-		r.printWhole(a, p, dry)
-	}
+		return m
+	}, func() {
+		if r.keepsLaterWork() {
+			r.printSelected(a, p, dry)
+		} else {
+			r.printWhole(a, p, dry)
+		}
+	})
 	r.printClosed(a, p, dry)
 	if !p.Complete {
 		a.WarnAs(messages.WarnRewindLimited, "writes from shortly before that time may be missing, since not all nodes have sent theirs%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
@@ -77,8 +78,8 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 	switch locked := prose.Plural(int(p.Locked), "locked version"); {
 	case p.Locked > 0 && dry && !r.DropLocked:
 		a.WarnAs(messages.WarnRewindLimited, "it would remove or unlock %s, so the rewind needs --drop-locked", locked)
-	case p.Locked > 0 && !dry && !a.JSON:
-		a.Printf("holds keep %s; to list them: %v\n", locked, remedy.Command{"bucket", "locked", r.name})
+	case p.Locked > 0 && !dry:
+		a.Annotatef("holds keep %s; to list them: %v\n", locked, remedy.Command{"bucket", "locked", r.name})
 	}
 }
 

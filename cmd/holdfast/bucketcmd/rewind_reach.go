@@ -82,8 +82,8 @@ func (r rewind) warnOfReach(a *cli.App, p bucketpast.Plan, w leftWork) {
 		a.WarnAs(messages.WarnRewindLimited, "that key has set lifecycle rules or tags; to bring back what the rules have deleted: %v",
 			r.command("--since", flagTime(r.Undo.Since), "--key", table.ByLifecycle))
 	}
-	if len(w.warnings) > 0 && !a.JSON {
+	if len(w.warnings) > 0 {
 		r.Undo = &wider
-		a.Printf("to add those changes: %v\n", r.again())
+		a.Annotatef("to add those changes: %v\n", r.again())
 	}
 }

@@ -170,15 +170,14 @@ func finishCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *c
 }
 
 func printPendingSpace(a *cli.App, p compact.Pending) {
-	switch {
-	case a.JSON:
-		a.Emit(compactPendingMessage{Bytes: p.Bytes, TrashUntil: cli.TimeIfSet(p.Until)})
-	case p.Until.IsZero():
-		a.Printf("later   %s of deleted snapshots are not freed yet; --apply frees them, or else the next deletion\n", prose.FormatSize(p.Bytes))
-	default:
-		a.Printf("later   snapshots in the trash keep old %s until %s; run %v again after that\n",
-			a.OutTerms("segments", "data"), typed.FormatTime(p.Until), remedy.Command{"compact", "--apply"})
-	}
+	a.Report(compactPendingMessage{Bytes: p.Bytes, TrashUntil: cli.TimeIfSet(p.Until)}, func() {
+		if p.Until.IsZero() {
+			a.Printf("later   %s of deleted snapshots are not freed yet; --apply frees them, or else the next deletion\n", prose.FormatSize(p.Bytes))
+		} else {
+			a.Printf("later   snapshots in the trash keep old %s until %s; run %v again after that\n",
+				a.OutTerms("segments", "data"), typed.FormatTime(p.Until), remedy.Command{"compact", "--apply"})
+		}
+	})
 }
 
 func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied bool) {
@@ -190,44 +189,42 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 	}
 	going := hasWork(plan)
 	retained, cooling, trash := plan.Waits(s)
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := compactSummaryMessage{DryRun: !applied, gain: gainOf(plan.Gain), BytesFreedLater: plan.Later.Freed}
 		if going {
 			m.waits = waitsOf(retained, cooling, trash)
 		}
-		a.Emit(m)
-		return
-	}
-	if !going {
-		return
-	}
-	if plan.Segments > 0 {
-		size := prose.FormatSize(plan.Size)
-		a.Printf("repack  %s; new IDs and a new retention period for %s\n", a.OutTerms(prose.Plural(plan.Segments, "segment")+" of "+size+" in all", size), prose.Plural(plan.Snapshots, "snapshot"))
-		a.Printf("move    at least %s read, about %s sent with redundancy\n", prose.FormatSize(plan.Read), prose.FormatSize(plan.Send))
-	}
-	a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutTerms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
-	a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
-	if plan.Later.Segments > 0 {
-		a.Printf("part    the nodes have room for only a part now; when its space is free, run %v again for about %s more\n",
-			remedy.Command{"compact"}, prose.FormatSize(plan.Later.Freed))
-	}
-	if !applied {
-		a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Replica.Charter().Guardians) == 0, " --phrase-file FILE"))
-		a.SayNow()
-	}
+		return m
+	}, func() {
+		if !going {
+			return
+		}
+		if plan.Segments > 0 {
+			size := prose.FormatSize(plan.Size)
+			a.Printf("repack  %s; new IDs and a new retention period for %s\n", a.OutTerms(prose.Plural(plan.Segments, "segment")+" of "+size+" in all", size), prose.Plural(plan.Snapshots, "snapshot"))
+			a.Printf("move    at least %s read, about %s sent with redundancy\n", prose.FormatSize(plan.Read), prose.FormatSize(plan.Send))
+		}
+		a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutTerms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
+		a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
+		if plan.Later.Segments > 0 {
+			a.Printf("part    the nodes have room for only a part now; when its space is free, run %v again for about %s more\n",
+				remedy.Command{"compact"}, prose.FormatSize(plan.Later.Freed))
+		}
+		if !applied {
+			a.Say("nothing was changed; next: run the same command with --apply%s", prose.Mark(len(s.Replica.Charter().Guardians) == 0, " --phrase-file FILE"))
+			a.SayNow()
+		}
+	})
 }
 
 func printOtherGain(a *cli.App, o compact.Other) {
-	if a.JSON {
-		a.Emit(compactDeviceMessage{Device: o.Device, Revoked: o.Revoked, gain: gainOf(o.Gain)})
-		return
-	}
-	next := remedy.Stepf("run %v there, which needs the right to read", remedy.Command{"compact"})
-	if o.Revoked {
-		next = remedy.Stepf("it is revoked, so only %v frees them", remedy.Command{"forget"})
-	}
-	a.Printf("device %s has about %s to free%s: %v\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutTerms(" in "+prose.Plural(o.Segments, "segment"), ""), next)
+	a.Report(compactDeviceMessage{Device: o.Device, Revoked: o.Revoked, gain: gainOf(o.Gain)}, func() {
+		next := remedy.Stepf("run %v there, which needs the right to read", remedy.Command{"compact"})
+		if o.Revoked {
+			next = remedy.Stepf("it is revoked, so only %v frees them", remedy.Command{"forget"})
+		}
+		a.Printf("device %s has about %s to free%s: %v\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutTerms(" in "+prose.Plural(o.Segments, "segment"), ""), next)
+	})
 }
 
 func printCompactStep(a *cli.App, st *compact.Step) {
@@ -242,9 +239,6 @@ func printCompactStep(a *cli.App, st *compact.Step) {
 	if st.Why != nil {
 		m.Reason, more = prose.OneLine(st.Why.Error()), more+"  "+prose.OneLine(st.Why.Error())
 	}
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	a.Printf("%-8s  %.8s  %s  %s%s%s\n", st.Action, snap.ID(), typed.FormatTime(snap.When()), prose.OneLine(snap.Info.Host), prose.Mark(snap.Info.Partial, "  partial"), more)
+	a.Reportf(m,
+		"%-8s  %.8s  %s  %s%s%s\n", st.Action, snap.ID(), typed.FormatTime(snap.When()), prose.OneLine(snap.Info.Host), prose.Mark(snap.Info.Partial, "  partial"), more)
 }

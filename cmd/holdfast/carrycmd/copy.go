@@ -181,21 +181,18 @@ func printCopies(a *cli.App, plan *carry.Copy, made map[string]string, kinds dat
 	for _, snap := range plan.Todo {
 		switch id := made[snap.ID()]; {
 		case id == "" && !dryRun:
-		case a.JSON:
-			a.Emit(copyMessage{ID: snap.ID(), NewID: id, Time: cli.Time(snap.When()), Hostname: snap.Info.Host})
 		default:
-			a.Printf("%.8s  %s  %s  %s%s%.8s\n", snap.ID(), typed.FormatTime(snap.When()), snap.Info.Host, snaps.SourceText(snap), prose.Mark(id != "", "  copied as "), id)
+			a.Reportf(copyMessage{ID: snap.ID(), NewID: id, Time: cli.Time(snap.When()), Hostname: snap.Info.Host},
+				"%.8s  %s  %s  %s%s%.8s\n", snap.ID(), typed.FormatTime(snap.When()), snap.Info.Host, snaps.SourceText(snap), prose.Mark(id != "", "  copied as "), id)
 		}
 	}
 	for _, k := range plan.Skipped {
 		a.Warn("snapshot %.8s of device %s is not copied: %v", k.Snapshot.ID(), k.Snapshot.Device, k.Err)
 	}
 	read := plan.Fetched.Restored.Load()
-	if a.JSON {
-		a.Emit(copySummaryMessage{
-			DryRun: dryRun, Copied: n, CopiedBefore: plan.Present, DeletedThere: plan.Deleted, Skipped: len(plan.Skipped), BytesRead: read, Kinds: kinds,
-		})
-	}
+	a.Record(copySummaryMessage{
+		DryRun: dryRun, Copied: n, CopiedBefore: plan.Present, DeletedThere: plan.Deleted, Skipped: len(plan.Skipped), BytesRead: read, Kinds: kinds,
+	})
 	a.Say("%s %s, %d copied before; %s read", prose.Plural(n, "snapshot"), verb, plan.Present, prose.FormatSize(read))
 	if plan.Deleted > 0 {
 		a.Say("the destination has deleted %d of those copied before; name their IDs to copy them again", plan.Deleted)

@@ -117,15 +117,12 @@ func (c bucketCopy) print(r bucketcopy.Result, kinds datakind.Report) {
 		switch {
 		case b.Refused != nil:
 			c.Warn("bucket %s is not copied: %v", b.Name, b.Refused)
-		case c.JSON:
-			c.Emit(copyBucketMessage{b.Name, b.Written, b.Removed, b.Lost, b.Bytes})
 		default:
-			c.Printf("%s  %d new or changed, %d removed, %d lost  %s\n", b.Name, b.Written, b.Removed, b.Lost, prose.FormatSize(b.Bytes))
+			c.Reportf(copyBucketMessage{b.Name, b.Written, b.Removed, b.Lost, b.Bytes},
+				"%s  %d new or changed, %d removed, %d lost  %s\n", b.Name, b.Written, b.Removed, b.Lost, prose.FormatSize(b.Bytes))
 		}
 	}
-	if c.JSON {
-		c.Emit(summary)
-	}
+	c.Record(summary)
 	has, read := "has", "read"
 	if c.dryRun {
 		has, read = "would have", "to read"

@@ -64,8 +64,8 @@ func kindsOf(ctx context.Context, from *vault.Session, f copyFlags, plan *carry.
 // tellOmissions also tells a quiet run, but only in text: the summary has them in JSON.
 func tellOmissions(a *cli.App, kinds datakind.Report) {
 	for _, line := range kinds.Omissions() {
-		if !a.JSON && !a.Twice {
-			a.Tell("holdfast: " + line)
+		if !a.Twice {
+			a.Annotate(func() { a.Tell("holdfast: " + line) })
 		}
 	}
 }

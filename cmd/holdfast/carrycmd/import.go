@@ -180,22 +180,23 @@ func (t *ImportTally) end() error {
 
 func printImported(a *cli.App, o restic.Outcome) {
 	s := o.Snapshot
-	switch {
-	case a.JSON:
+	a.ReportFunc(func() cli.Message {
 		m := importMessage{State: o.State, ResticID: s.ID.String(), SnapshotID: o.ID, Time: cli.Time(s.Time), Hostname: s.Hostname, Paths: s.Paths, Tags: s.Tags}
 		if o.State == restic.Failed {
 			m.Error = &importFailure{prose.OneLine(s.Err.Error())}
 		}
-		a.Emit(m)
-	case o.State == restic.Failed:
-		a.Warn("restic's snapshot %s is not imported: %v", s.ID.Short(), s.Err)
-	default:
-		state := "would be imported"
-		if o.ID != "" {
-			state = fmt.Sprintf("%s as %.8s", o.State, o.ID)
+		return m
+	}, func() {
+		if o.State == restic.Failed {
+			a.Warn("restic's snapshot %s is not imported: %v", s.ID.Short(), s.Err)
+		} else {
+			state := "would be imported"
+			if o.ID != "" {
+				state = fmt.Sprintf("%s as %.8s", o.State, o.ID)
+			}
+			a.Printf("%s  %s  %-12s  %s  %s\n", s.ID.Short(), typed.FormatTime(s.Time), s.Hostname, prose.Cut(strings.Join(s.Paths, " "), 160), state)
 		}
-		a.Printf("%s  %s  %-12s  %s  %s\n", s.ID.Short(), typed.FormatTime(s.Time), s.Hostname, prose.Cut(strings.Join(s.Paths, " "), 160), state)
-	}
+	})
 	if n := o.Dropped.Irregular; n > 0 {
 		a.Warn("restic's snapshot %s: left out %s of unknown kind and without content", s.ID.Short(), prose.Plural(int(n), "item"))
 	}
@@ -209,18 +210,17 @@ func printImported(a *cli.App, o restic.Outcome) {
 
 func printImportTally(a *cli.App, t ImportTally, m *restic.Import) {
 	n := t.States
-	switch {
-	case a.JSON:
-		a.Emit(importSummaryMessage{
-			DryRun: m.DryRun, Imported: n[restic.Imported], Present: n[restic.Present], Pending: n[restic.Pending], Failed: n[restic.Failed],
-			BytesRead: m.Read.Load(), BytesPlaced: m.Backup.Count.Placed.Load(),
-		})
-	case m.DryRun:
-		a.Printf("would import %s; %d present already, %d unreadable\n", prose.Plural(n[restic.Pending], "snapshot"), n[restic.Present], n[restic.Failed])
-	default:
-		a.Printf("imported %s, %s read; %d present already, %d failed\n", prose.Plural(n[restic.Imported], "snapshot"), prose.FormatSize(m.Read.Load()), n[restic.Present], n[restic.Failed])
-		if t.end() == nil {
-			a.Say("before you delete the repository: %v", remedy.Command{"check", "--vault", m.To.Replica.Profile.Name, "--read-data"})
+	a.Report(importSummaryMessage{
+		DryRun: m.DryRun, Imported: n[restic.Imported], Present: n[restic.Present], Pending: n[restic.Pending], Failed: n[restic.Failed],
+		BytesRead: m.Read.Load(), BytesPlaced: m.Backup.Count.Placed.Load(),
+	}, func() {
+		if m.DryRun {
+			a.Printf("would import %s; %d present already, %d unreadable\n", prose.Plural(n[restic.Pending], "snapshot"), n[restic.Present], n[restic.Failed])
+		} else {
+			a.Printf("imported %s, %s read; %d present already, %d failed\n", prose.Plural(n[restic.Imported], "snapshot"), prose.FormatSize(m.Read.Load()), n[restic.Present], n[restic.Failed])
+			if t.end() == nil {
+				a.Say("before you delete the repository: %v", remedy.Command{"check", "--vault", m.To.Replica.Profile.Name, "--read-data"})
+			}
 		}
-	}
+	})
 }

@@ -196,34 +196,32 @@ func printFindings(a *cli.App, plan *carry.Rewrite) {
 
 func printFinding(a *cli.App, f *carry.Finding) {
 	snap := f.Snapshot
-	if a.JSON {
-		a.Emit(rewriteMessageOf(f))
-		return
-	}
-	a.Printf("%-8s  %.8s  %s  %s%s%s%.8s\n", f.Action, snap.ID(), typed.FormatTime(snap.When()), snap.Info.Host, prose.Mark(snap.Info.Partial, "  partial"), prose.Mark(f.New != "", "  now "), f.New)
-	for _, p := range f.Paths {
-		a.Printf("  matches %s\n", cli.FileName([]byte(p)))
-	}
-	if more := f.Matches - len(f.Paths); more > 0 {
-		a.Printf("  and %d more\n", more)
-	}
-	if f.Matches > 0 {
-		a.Printf("  %s, %s\n", prose.Plural(int(f.Files), "file"), prose.FormatSize(f.Bytes))
-	} else if f.Shares {
-		a.Printf("  %s with an excluded file\n", a.OutTerms("shares a segment", "has data that is stored together"))
-	}
-	for _, p := range f.Copies {
-		a.Printf("  the same content, or a part of it, stays in %s\n", cli.FileName([]byte(p)))
-	}
-	if f.Request.Defined() {
-		a.Printf("  request %.8s asks for its deletion\n", f.Request.Hex())
-	}
-	if f.Spared != nil {
-		a.Printf("  %v\n", f.Spared)
-	}
-	if f.Err != nil {
-		a.Printf("  %s\n", prose.OneLine(f.Err.Error()))
-	}
+	a.Report(rewriteMessageOf(f), func() {
+		a.Printf("%-8s  %.8s  %s  %s%s%s%.8s\n", f.Action, snap.ID(), typed.FormatTime(snap.When()), snap.Info.Host, prose.Mark(snap.Info.Partial, "  partial"), prose.Mark(f.New != "", "  now "), f.New)
+		for _, p := range f.Paths {
+			a.Printf("  matches %s\n", cli.FileName([]byte(p)))
+		}
+		if more := f.Matches - len(f.Paths); more > 0 {
+			a.Printf("  and %d more\n", more)
+		}
+		if f.Matches > 0 {
+			a.Printf("  %s, %s\n", prose.Plural(int(f.Files), "file"), prose.FormatSize(f.Bytes))
+		} else if f.Shares {
+			a.Printf("  %s with an excluded file\n", a.OutTerms("shares a segment", "has data that is stored together"))
+		}
+		for _, p := range f.Copies {
+			a.Printf("  the same content, or a part of it, stays in %s\n", cli.FileName([]byte(p)))
+		}
+		if f.Request.Defined() {
+			a.Printf("  request %.8s asks for its deletion\n", f.Request.Hex())
+		}
+		if f.Spared != nil {
+			a.Printf("  %v\n", f.Spared)
+		}
+		if f.Err != nil {
+			a.Printf("  %s\n", prose.OneLine(f.Err.Error()))
+		}
+	})
 }
 
 // warnOfRemains says where the excluded data may stay.
@@ -250,17 +248,17 @@ func sumUpRewrite(a *cli.App, plan *carry.Rewrite, applied bool) {
 		a.Say("the old snapshots are erased %s; until they are deleted, latest means the old ones; exclude the files from future backups too",
 			waitsText(a.Clock(), retained, cooling, trash))
 	}
-	switch {
-	case a.JSON:
-		a.Emit(m)
-	case going == 0 && stays:
-		a.Say("nothing can be rewritten now")
-	case going == 0:
-		a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in %v, or %s with another snapshot",
-			remedy.Command{"trash", "list"}, a.ErrTerms("share a segment", "are stored together"))
-	case !applied:
-		deleting.SayWhatCopiesKeep(a)
-		a.Say("%s would be replaced; nothing was changed; next: run the same command with --apply", prose.Plural(going, "snapshot"))
-		a.SayNow()
-	}
+	a.Report(m, func() {
+		switch {
+		case going == 0 && stays:
+			a.Say("nothing can be rewritten now")
+		case going == 0:
+			a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in %v, or %s with another snapshot",
+				remedy.Command{"trash", "list"}, a.ErrTerms("share a segment", "are stored together"))
+		case !applied:
+			deleting.SayWhatCopiesKeep(a)
+			a.Say("%s would be replaced; nothing was changed; next: run the same command with --apply", prose.Plural(going, "snapshot"))
+			a.SayNow()
+		}
+	})
 }

@@ -41,11 +41,7 @@ func rewriteNow(ctx context.Context, a *cli.App, s *vault.Session, owner *atonce
 		return nil
 	}
 	for _, found := range plan.With(carry.Replaced) {
-		if a.JSON {
-			printFinding(a, found)
-			continue
-		}
-		a.Printf("%-8s  %.8s  now %.8s\n", found.Action, found.Snapshot.ID(), found.New)
+		a.Reportf(rewriteMessageOf(found), "%-8s  %.8s  now %.8s\n", found.Action, found.Snapshot.ID(), found.New)
 	}
 	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: ids})
 	if err != nil {

@@ -24,17 +24,15 @@ func (evidenceMessage) MessageType() string { return "evidence" }
 // proof is in it: hexadecimal bytes that anyone verifies with the charter.
 func (a *App) PrintEvidence(all []status.Accusation) {
 	for _, e := range all {
-		if a.JSON {
-			a.Emit(evidenceMessage{
-				Lane: e.Place.Lane.String(), Device: e.Device, Height: e.Place.Height, Attempt: e.Place.Attempt,
-				Entries: []string{e.Entries[0].Hex(), e.Entries[1].Hex()}, Members: e.Members, Proof: fmt.Sprintf("%x", e.Proof),
-			})
-			continue
-		}
-		label := "note"
-		if len(e.Members) > 0 {
-			label = "ATTENTION"
-		}
-		a.Printf("%s: %s\n", label, health.Accusation(e))
+		a.Report(evidenceMessage{
+			Lane: e.Place.Lane.String(), Device: e.Device, Height: e.Place.Height, Attempt: e.Place.Attempt,
+			Entries: []string{e.Entries[0].Hex(), e.Entries[1].Hex()}, Members: e.Members, Proof: fmt.Sprintf("%x", e.Proof),
+		}, func() {
+			label := "note"
+			if len(e.Members) > 0 {
+				label = "ATTENTION"
+			}
+			a.Printf("%s: %s\n", label, health.Accusation(e))
+		})
 	}
 }

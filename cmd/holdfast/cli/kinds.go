@@ -11,11 +11,7 @@ type kindsMessage struct {
 func (kindsMessage) MessageType() string { return "kinds" }
 
 // EmitKinds writes a report as a message of its own, if the output is JSON.
-func (a *App) EmitKinds(r datakind.Report) {
-	if a.JSON {
-		a.Emit(kindsMessage{r})
-	}
-}
+func (a *App) EmitKinds(r datakind.Report) { a.Record(kindsMessage{r}) }
 
 // PrintKinds writes what a command has handled after a word such as "checked", and says what it has left out.
 // It writes nothing if the output is JSON.

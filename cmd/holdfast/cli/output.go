@@ -90,7 +90,7 @@ func (a *App) ToldCount() int64 { return a.toldCount.Load() }
 
 // Say writes a status line for a person, unless none is wanted.
 func (a *App) Say(format string, args ...any) {
-	if !a.Quiet && !a.JSON {
+	if a.ShowsStatus() {
 		a.Tell("holdfast: " + a.Sprintf(format, args...))
 	}
 }

@@ -91,12 +91,10 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 	}
 	asked, err := s.Requests.Request(ctx, leave, f.Reason, owner)
 	for _, one := range asked {
-		if a.JSON {
-			a.Emit(requestMessage{Request: one.Request.Hex(), Kind: one.Kind, Snapshots: one.Targets, Members: one.Kept})
-			continue
-		}
-		stored := a.ErrTerms(", stored by "+prose.Plural(one.Kept, a.ErrWords("member", "operator")), "")
-		a.Say("asked to delete %s: request %.8s%s", prose.Plural(one.Targets, "snapshot"), one.Request.Hex(), stored)
+		a.Report(requestMessage{Request: one.Request.Hex(), Kind: one.Kind, Snapshots: one.Targets, Members: one.Kept}, func() {
+			stored := a.ErrTerms(", stored by "+prose.Plural(one.Kept, a.ErrWords("member", "operator")), "")
+			a.Say("asked to delete %s: request %.8s%s", prose.Plural(one.Targets, "snapshot"), one.Request.Hex(), stored)
+		})
 	}
 	if len(asked) > 0 {
 		SayWhatCopiesKeep(a)

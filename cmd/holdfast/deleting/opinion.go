@@ -36,25 +36,21 @@ func printOpinion(a *cli.App, k requests.Case, ch ledger.Charter, m opinionMessa
 	if stance == ledger.Approve && k.MayBeSubstitute() {
 		a.Warn("not all past requests could be read, so the short ID may have meant an earlier one. You approved %s: compare that with the person who asked you, and veto it if it differs", k.ID())
 	}
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	past := map[ledger.Stance]string{ledger.Approve: "approved", ledger.Veto: "vetoed"}[stance]
-	stored := fmt.Sprintf(": %d of %d %s have it", kept, k.Members, a.OutWords("members", "operators"))
-	a.Printf("%s request %s (%s)%s\n", past, k.ID()[:8], announce.ForOut(a, newstext.Subject(k)), a.OutTerms(stored, ""))
-	if all := newstext.Wanted(k, ch); len(all) > 0 && stance == ledger.Approve {
-		a.Say("you approved: %s; if you did not mean to, veto the request", strings.Join(all, ", "))
-	}
+	a.Report(m, func() {
+		past := map[ledger.Stance]string{ledger.Approve: "approved", ledger.Veto: "vetoed"}[stance]
+		stored := fmt.Sprintf(": %d of %d %s have it", kept, k.Members, a.OutWords("members", "operators"))
+		a.Printf("%s request %s (%s)%s\n", past, k.ID()[:8], announce.ForOut(a, newstext.Subject(k)), a.OutTerms(stored, ""))
+		if all := newstext.Wanted(k, ch); len(all) > 0 && stance == ledger.Approve {
+			a.Say("you approved: %s; if you did not mean to, veto the request", strings.Join(all, ", "))
+		}
+	})
 }
 
 func printUndone(a *cli.App, k requests.Case, releases int) {
-	if a.JSON {
-		a.Emit(undoneMessage{Request: k.ID(), Releases: releases})
-		return
-	}
-	a.Printf("undid %s of request %s; its snapshots are back\n", a.OutWords(prose.Plural(releases, "release"), "the deletion"), k.ID()[:8])
-	SayAfterUndo(a)
+	a.Report(undoneMessage{Request: k.ID(), Releases: releases}, func() {
+		a.Printf("undid %s of request %s; its snapshots are back\n", a.OutWords(prose.Plural(releases, "release"), "the deletion"), k.ID()[:8])
+		SayAfterUndo(a)
+	})
 }
 
 // SayAfterUndo follows an undo, which asks the members and no holder.

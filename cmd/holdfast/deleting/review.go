@@ -41,21 +41,23 @@ func Review(ctx context.Context, a *cli.App, v *visit.Visit, name string, all bo
 	for _, k := range cases {
 		f, explained := facts[k.ID()]
 		k.Commits = f.Buckets.Going.Count
-		switch {
-		case !all && !k.State.Open() && k.State != ledger.StateCertified:
-		case a.JSON:
+		if !all && !k.State.Open() && k.State != ledger.StateCertified {
+			continue
+		}
+		a.ReportFunc(func() cli.Message {
 			m := CaseMessageOf(k, ch)
-			if m.VaultName = name; explained {
+			m.VaultName = name
+			if explained {
 				m.Facts = FactsObjectOf(k, f)
 			}
-			a.Emit(m)
-		case explained:
+			return m
+		}, func() {
 			PrintCase(a, k, ch)
-			explain(a, UnderLine, name, k, ch, f)
-			PrintNext(a, UnderLine, k, ch, f)
-		default:
-			PrintCase(a, k, ch)
-		}
+			if explained {
+				explain(a, UnderLine, name, k, ch, f)
+				PrintNext(a, UnderLine, k, ch, f)
+			}
+		})
 	}
 	in := prose.Mark(name != "", " in vault "+visible.Name(name))
 	switch len(open) {
@@ -111,9 +113,8 @@ func (s Signer) Undo(ctx context.Context, a *cli.App, k requests.Case) error {
 func (d OpenDocket) GiveOpinion(ctx context.Context, a *cli.App, k requests.Case, stance ledger.Stance, yes bool) error {
 	var f visit.Facts
 	show := func() {
-		if f = d.Facts(ctx, k)[0]; !a.JSON {
-			explain(a, "", d.name(), k, d.Charter, f)
-		}
+		f = d.Facts(ctx, k)[0]
+		a.Annotate(func() { explain(a, "", d.name(), k, d.Charter, f) })
 	}
 	if stance == ledger.Approve {
 		if err := askToApprove(ctx, a, k, show, yes); err != nil {
@@ -129,21 +130,20 @@ func (d OpenDocket) GiveOpinion(ctx context.Context, a *cli.App, k requests.Case
 	}
 	k.Commits = f.Buckets.Going.Count
 	printOpinion(a, k, d.Charter, opinionMessage{Request: k.ID(), Stance: stance, Members: kept, Facts: FactsObjectOf(k, f)})
-	if a.JSON {
-		return nil
-	}
-	if now, err := d.Case(ctx, k.ID()); err == nil { // the opinion stands either way
-		PrintNext(a, "", now, d.Charter, f)
-		if now.State.Open() && stance == ledger.Approve {
-			a.Say("until it is carried out, you can still stop it: %v", remedy.Command{"guardian", "veto", fmt.Sprintf("%.8s", k.ID())})
+	a.Annotate(func() {
+		if now, err := d.Case(ctx, k.ID()); err == nil { // the opinion stands either way
+			PrintNext(a, "", now, d.Charter, f)
+			if now.State.Open() && stance == ledger.Approve {
+				a.Say("until it is carried out, you can still stop it: %v", remedy.Command{"guardian", "veto", fmt.Sprintf("%.8s", k.ID())})
+			}
 		}
-	}
+	})
 	return nil
 }
 
 // askToApprove calls show, and on a terminal asks. The facts go where the question is, also if results are redirected.
 func askToApprove(ctx context.Context, a *cli.App, k requests.Case, show func(), yes bool) error {
-	if yes || a.JSON || !a.CanAsk() {
+	if yes || !a.IsInteractive() {
 		show()
 		return nil
 	}
@@ -163,12 +163,9 @@ func (d OpenDocket) TakeBack(ctx context.Context, a *cli.App, k requests.Case) e
 	if err != nil {
 		return err
 	}
-	if k.State = ledger.StateUndone; !a.JSON {
-		explain(a, "", d.name(), k, d.Charter, d.Facts(ctx, k)[0])
-	}
+	k.State = ledger.StateUndone
+	a.Annotate(func() { explain(a, "", d.name(), k, d.Charter, d.Facts(ctx, k)[0]) })
 	printUndone(a, k, n)
-	if !a.JSON {
-		PrintNext(a, "", k, d.Charter, visit.Facts{})
-	}
+	a.Annotate(func() { PrintNext(a, "", k, d.Charter, visit.Facts{}) })
 	return nil
 }

@@ -28,10 +28,8 @@ func RunLeftover(ctx context.Context, a *cli.App, s *vault.Session) error {
 		return nil
 	}
 	done, err := s.Requests.CarryOut(ctx, k)
-	if a.JSON {
-		printCarried(a, done, k)
-	} else if len(done.Releases) > 0 {
-		a.Printf("%s that earlier requests have freed together\n", a.OutWords("released "+prose.Plural(done.Segments, "segment"), "deleted the data"))
+	if len(done.Releases) > 0 {
+		a.Reportf(releasedMessageOf(done, k), "deleted the data that earlier requests have freed together\n")
 	}
 	return err
 }
@@ -88,20 +86,22 @@ func printCarried(a *cli.App, done requests.Carried, k requests.Case) {
 	if len(done.Releases) == 0 {
 		return
 	}
-	if a.JSON {
-		releases := []string{}
-		for _, id := range done.Releases {
-			releases = append(releases, id.Hex())
+	a.Report(releasedMessageOf(done, k), func() {
+		snapshots := prose.Plural(len(k.Request.Targets), "snapshot")
+		a.Printf("%s by request %.8s\n", a.OutWords("released "+snapshots+" and "+prose.Plural(done.Segments, "segment"), "moved "+snapshots+" to the trash"), done.Request.Hex())
+		if len(k.Deleting()) > 0 {
+			a.Say("this request had already deleted the snapshots, and their trash period does not restart: see %v", remedy.Command{"trash", "list"})
+			return
 		}
-		a.Emit(releasedMessage{Request: done.Request.Hex(), Snapshots: len(k.Request.Targets), Segments: done.Segments, SegmentsKept: done.Kept, Releases: releases})
-		return
+		a.Say("%s", announce.ForErr(a, a.Sprintf("%s keep the data until the trash period ends; to bring it back: %v",
+			a.ErrTerms("nodes", "the disks"), remedy.Command{"release", "undo", done.Request.Hex()[:8]})))
+	})
+}
+
+func releasedMessageOf(done requests.Carried, k requests.Case) releasedMessage {
+	m := releasedMessage{Request: done.Request.Hex(), Snapshots: len(k.Request.Targets), Segments: done.Segments, SegmentsKept: done.Kept}
+	for _, id := range done.Releases {
+		m.Releases = append(m.Releases, id.Hex())
 	}
-	snapshots := prose.Plural(len(k.Request.Targets), "snapshot")
-	a.Printf("%s by request %.8s\n", a.OutWords("released "+snapshots+" and "+prose.Plural(done.Segments, "segment"), "moved "+snapshots+" to the trash"), done.Request.Hex())
-	if len(k.Deleting()) > 0 {
-		a.Say("this request had already deleted the snapshots, and their trash period does not restart: see %v", remedy.Command{"trash", "list"})
-		return
-	}
-	a.Say("%s", announce.ForErr(a, a.Sprintf("%s keep the data until the trash period ends; to bring it back: %v",
-		a.ErrTerms("nodes", "the disks"), remedy.Command{"release", "undo", done.Request.Hex()[:8]})))
+	return m
 }

@@ -27,10 +27,6 @@ func (takenBackMessage) MessageType() string { return "taken_back" }
 
 func PrintTakenBack(a *cli.App, back []ident.CID) {
 	for _, id := range back {
-		if a.JSON {
-			a.Emit(takenBackMessage{ID: id.Hex(), ShortID: id.Hex()[:8]})
-		} else {
-			a.Printf("snapshot %.8s is back from the trash\n", id.Hex())
-		}
+		a.Reportf(takenBackMessage{ID: id.Hex(), ShortID: id.Hex()[:8]}, "snapshot %.8s is back from the trash\n", id.Hex())
 	}
 }

@@ -39,11 +39,7 @@ func (k *keeping) drop(ctx context.Context, s friend.Space) error {
 	if err != nil {
 		return err
 	}
-	if k.JSON {
-		k.Emit(dropMessage{s.Label(), cli.Time(d.After), cli.Time(d.Until), d.Days, d.Stays, cli.TimeIfSet(d.Newest), d.Missing})
-	} else {
-		k.printDrop(s, d)
-	}
+	k.Report(dropMessage{s.Label(), cli.Time(d.After), cli.Time(d.Until), d.Days, d.Stays, cli.TimeIfSet(d.Newest), d.Missing}, func() { k.printDrop(s, d) })
 	if len(d.Days) == 0 || k.dry {
 		return nil
 	}

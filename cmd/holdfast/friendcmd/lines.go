@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"holdfast/app/messages"
+	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -28,12 +29,12 @@ func (k *keeping) printLine(ctx context.Context, s friend.Space, kind invitation
 	if err != nil {
 		return err
 	}
-	if k.JSON {
+	k.ReportFunc(func() cli.Message {
 		names := map[invitation.Kind]string{invitation.Keep: "pairing", invitation.KeepRead: "reading", invitation.KeepAddress: "address"}
-		k.Emit(messages.KeepLine{Name: s.Label(), Kind: names[kind], Line: line, Addresses: textsOf(found.Endpoints), Limit: limitOf(s, found)})
-	} else {
+		return messages.KeepLine{Name: s.Label(), Kind: names[kind], Line: line, Addresses: textsOf(found.Endpoints), Limit: limitOf(s, found)}
+	}, func() {
 		k.Printf("%s\n", line)
-	}
+	})
 	k.sayUse(s, kind)
 	k.sayReach(s, found, settings.Reach)
 	k.warnIfStopped()

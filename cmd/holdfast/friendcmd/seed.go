@@ -38,12 +38,10 @@ func (k *keeping) addSeed(ctx context.Context, s friend.Space) error {
 		return err
 	}
 	m := seedMessage{s.Label(), count.Added.Load(), count.Bytes.Load(), count.Present.Load()}
-	if k.JSON {
-		k.Emit(m)
-		return nil
-	}
-	k.Printf("Added and locked %s in %s.\n", prose.FormatSize(m.Bytes), prose.Plural(int(m.Added), "object"))
-	k.Say("the disk can go back; the owner's next run compares the copy, and sends only what it lacks")
+	k.Report(m, func() {
+		k.Printf("Added and locked %s in %s.\n", prose.FormatSize(m.Bytes), prose.Plural(int(m.Added), "object"))
+		k.Say("the disk can go back; the owner's next run compares the copy, and sends only what it lacks")
+	})
 	return nil
 }
 

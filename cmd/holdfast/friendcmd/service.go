@@ -195,9 +195,7 @@ func (k *keeping) stop(ctx context.Context) error {
 
 func (k *keeping) emitService() {
 	r, runs := k.home.Service()
-	if k.JSON {
-		k.Emit(serviceMessage{Runs: runs, Addresses: textsOf(r.Endpoints)})
-	}
+	k.Record(serviceMessage{Runs: runs, Addresses: textsOf(r.Endpoints)})
 }
 
 func (k *keeping) warnIfStopped() {

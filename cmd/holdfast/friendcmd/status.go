@@ -41,9 +41,6 @@ type spaceMessage struct {
 func (spaceMessage) MessageType() string { return "keep_space" }
 
 func (k *keeping) emitSpace(h friend.Holding) {
-	if !k.JSON {
-		return
-	}
 	m := spaceMessage{
 		Name: h.Label(), ID: h.ID.String(), Folder: h.Folder(), Offer: h.Offer, Used: h.Counted(), Objects: h.Versions, Paired: h.IsPaired(),
 		Arrived: cli.TimeIfSet(h.Arrived), Checked: cli.TimeIfSet(h.Check.Ended), LockedUntil: cli.TimeIfSet(h.Check.LockedUntil),
@@ -52,7 +49,7 @@ func (k *keeping) emitSpace(h friend.Holding) {
 	if h.Fault != nil {
 		m.Fault = h.Fault.Error()
 	}
-	k.Emit(m)
+	k.Record(m)
 }
 
 func (k *keeping) status() error {
@@ -65,14 +62,14 @@ func (k *keeping) status() error {
 	}
 	survey.Holdings = slices.DeleteFunc(survey.Holdings, func(h friend.Holding) bool { return !k.isMeant(h.Space) })
 	concerns := survey.Concerns()
-	if k.JSON {
+	k.ReportFunc(func() cli.Message {
 		for _, h := range survey.Holdings {
 			k.emitSpace(h)
 		}
-		k.Emit(serviceMessage{survey.Runs, textsOf(survey.Report.Endpoints), concerns})
-	} else {
+		return serviceMessage{survey.Runs, textsOf(survey.Report.Endpoints), concerns}
+	}, func() {
 		k.printSurvey(survey, concerns)
-	}
+	})
 	if !slices.ContainsFunc(concerns, concern.Concern.NeedsPerson) {
 		return nil
 	}

@@ -64,12 +64,10 @@ func DescribeBranch(b branch.Branch) BranchMessage {
 func PrintBranch(a *cli.App, b branch.Branch, isTaken bool) {
 	m := DescribeBranch(b)
 	m.Taken = isTaken
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	has := counted(tally{m.Snapshots, "snapshot"}, tally{m.BucketCommits, "bucket commit"}, tally{m.Holds, "hold"})
-	a.PrintFolded("  ", fmt.Sprintf("branch %.8s%s, up to %s%s", m.ID, prose.Mark(isTaken, " (taken)"), typed.FormatTime(b.Newest().Time), prose.Mark(has != "", ": "+has)))
+	a.Report(m, func() {
+		has := counted(tally{m.Snapshots, "snapshot"}, tally{m.BucketCommits, "bucket commit"}, tally{m.Holds, "hold"})
+		a.PrintFolded("  ", fmt.Sprintf("branch %.8s%s, up to %s%s", m.ID, prose.Mark(isTaken, " (taken)"), typed.FormatTime(b.Newest().Time), prose.Mark(has != "", ": "+has)))
+	})
 }
 
 // PrintFork names the branches, if there are several.

@@ -24,11 +24,7 @@ func (callLineMessage) MessageType() string { return "offsite_call_line" }
 
 // PrintCallLine prints the line alone on standard output.
 func PrintCallLine(a *cli.App, offer remote.CallOffer) {
-	if a.JSON {
-		a.Emit(callLineMessage{offer.Line, offer.Found.Scope == reach.Public})
-	} else {
-		a.Printf("%s\n", offer.Line)
-	}
+	a.Reportf(callLineMessage{offer.Line, offer.Found.Scope == reach.Public}, "%s\n", offer.Line)
 }
 
 // readCallAt takes the value of --call-at. An address without calls then waits for one at that port.

@@ -98,7 +98,7 @@ func (f Flags) credentials(ctx context.Context, a *cli.App, address remote.Addre
 	}
 	c, err := remote.FindCredentials(address, f.KeyFile, os.Getenv)
 	lacksKey := err != nil && f.KeyFile == ""
-	if lacksKey && a.CanAsk() && !a.JSON {
+	if lacksKey && a.IsInteractive() {
 		a.Say("the bucket needs a key that may read it; your login at the provider can make one")
 		if c, err = AskKey(ctx, a); err != nil {
 			return c, err

@@ -55,16 +55,16 @@ func (uploadMessage) MessageType() string { return "upload" }
 func (c *Copy) printListed() {
 	a := c.app
 	all, ignored := c.Total()
-	switch {
-	case a.JSON:
-		a.Emit(copyMessage{
-			Address: c.Address.String(), Vault: c.Vault.String(), AsOf: cli.TimeIfSet(c.AsOf), LastUpload: cli.TimeIfSet(all.Last),
-			Bytes: all.Bytes, Markers: all.Markers, Overwrites: all.Overwrites, InPlace: c.IsInPlace(), Folder: c.Dir,
-		})
-	case all.Last.IsZero():
-	default:
-		a.Printf("off-site copy: %s, last upload %s\n", prose.FormatSize(all.Bytes), typed.FormatTime(all.Last))
-	}
+	a.Report(copyMessage{
+		Address: c.Address.String(), Vault: c.Vault.String(), AsOf: cli.TimeIfSet(c.AsOf), LastUpload: cli.TimeIfSet(all.Last),
+		Bytes: all.Bytes, Markers: all.Markers, Overwrites: all.Overwrites, InPlace: c.IsInPlace(), Folder: c.Dir,
+	}, func() {
+		switch {
+		case all.Last.IsZero():
+		default:
+			a.Printf("off-site copy: %s, last upload %s\n", prose.FormatSize(all.Bytes), typed.FormatTime(all.Last))
+		}
+	})
 	if !c.AsOf.IsZero() { // a time without an offset is local, and this machine may be in another zone than its owner thinks
 		a.Say("--as-of leaves out all that was uploaded after %s", typed.FormatTime(c.AsOf))
 	}
@@ -96,20 +96,18 @@ func (c *Copy) warnOfUnusable() {
 // printPlan is silent about a part that needs no download, except the data.
 func (c *Copy) printPlan(part string, cost download.Cost, restored int64) {
 	a := c.app
+	a.Record(downloadMessage{part, cost.Files, cost.Bytes, restored})
 	switch {
-	case a.JSON:
-		a.Emit(downloadMessage{part, cost.Files, cost.Bytes, restored})
-		return
 	case cost.Files > 0:
-		a.Printf("to download for %s: %s in %s\n", a.OutTerms(part, forDisks(part)), prose.FormatSize(cost.Bytes), prose.Plural(int(cost.Files), "file"))
+		a.Annotatef("to download for %s: %s in %s\n", a.OutTerms(part, forDisks(part)), prose.FormatSize(cost.Bytes), prose.Plural(int(cost.Files), "file"))
 	case part == Data:
-		a.Printf("to download for %s: nothing\n", part)
+		a.Annotatef("to download for %s: nothing\n", part)
 	}
 	if part == Data && cost.Room() > 0 {
-		a.Printf("room for the download: %s in %s\n", prose.FormatSize(cost.Room()), cli.FileName(c.Dir))
+		a.Annotatef("room for the download: %s in %s\n", prose.FormatSize(cost.Room()), cli.FileName(c.Dir))
 	}
 	if restored > 0 {
-		a.Printf("room for the restored files: %s\n", prose.FormatSize(restored))
+		a.Annotatef("room for the restored files: %s\n", prose.FormatSize(restored))
 	}
 }
 
@@ -148,15 +146,10 @@ func (c *Copy) PrintUploads() {
 	}
 	a := c.app
 	c.hasShownUploads = true
-	if !a.JSON {
-		a.Printf("uploads, by the %s; --as-of takes such a time:\n", clockOf(c.Address))
-	}
+	a.Annotatef("uploads, by the %s; --as-of takes such a time:\n", clockOf(c.Address))
 	for _, u := range c.Uploads() {
-		if a.JSON {
-			a.Emit(uploadMessage{cli.Time(u.First), cli.Time(u.Last), u.Bytes, u.Entries, u.Deletions, u.Charters, u.Markers, u.Overwrites})
-			continue
-		}
-		a.Printf("  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u, a.OutWords(a.OutTerms("charter", "rule change"), "rule change")))
+		a.Reportf(uploadMessage{cli.Time(u.First), cli.Time(u.Last), u.Bytes, u.Entries, u.Deletions, u.Charters, u.Markers, u.Overwrites},
+			"  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u, a.OutWords(a.OutTerms("charter", "rule change"), "rule change")))
 	}
 }
 

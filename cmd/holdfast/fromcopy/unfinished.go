@@ -52,9 +52,7 @@ func (u Unfinished) Print(a *cli.App, place string) {
 	}
 	a.WarnAs(messages.WarnNewerBackups, "%v, so its newest backups are missing", firstupload.ErrUnfinished)
 	m := unfinishedMessage{Address: place, Earlier: nameEarlier(a, u.Earlier)}
-	if a.JSON {
-		a.Emit(m)
-	}
+	a.Record(m)
 }
 
 // nameEarlier warns of the first few vaults, and returns those.

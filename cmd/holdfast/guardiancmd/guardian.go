@@ -56,13 +56,11 @@ func guardianInit(a *cli.App) *cobra.Command {
 				return err
 			}
 			public := key.Public()
-			if a.JSON {
-				a.Emit(keyMessage{Name: name, Key: public.Key.String(), KeyFile: file, PublicFile: guardian.PublicPath(file)})
-				return nil
-			}
-			a.Printf("guardian %s %s\n", name, public.Key)
-			a.Say("keep %s secret, and keep a copy", file)
-			a.Say("give %s to the owner of the vault, and confirm the key above with them separately, for example by phone", guardian.PublicPath(file))
+			a.Report(keyMessage{Name: name, Key: public.Key.String(), KeyFile: file, PublicFile: guardian.PublicPath(file)}, func() {
+				a.Printf("guardian %s %s\n", name, public.Key)
+				a.Say("keep %s secret, and keep a copy", file)
+				a.Say("give %s to the owner of the vault, and confirm the key above with them separately, for example by phone", guardian.PublicPath(file))
+			})
 			return nil
 		},
 	}
@@ -112,11 +110,8 @@ func guardianShareShow(a *cli.App) *cobra.Command {
 			if out != "" {
 				return keepShare(a, own.File, out)
 			}
-			if a.JSON {
-				a.Emit(shareMessageOf(own.File, own.Charter.Number))
-				return nil
-			}
-			return a.PrintFile(own.File.Text())
+			a.Report(shareMessageOf(own.File, own.Charter.Number), func() { err = a.PrintFile(own.File.Text()) })
+			return err
 		},
 	}
 	f := c.Flags()

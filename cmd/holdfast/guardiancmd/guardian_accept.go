@@ -71,12 +71,10 @@ func readLine(ctx context.Context, a *cli.App, args []string) (e invitation.Enve
 }
 
 func printAccepted(a *cli.App, got invite.Accepted) {
-	if a.JSON {
-		a.Emit(acceptedMessage{got.Name, got.Vault, got.Words, got.KeyFile, got.NewKey})
-		return
-	}
-	a.Say("you have accepted as %s%s; call the owner, and read out these words:", visible.Name(got.Name), prose.Mark(got.Vault != "", ", for the vault "+visible.Name(got.Vault)))
-	a.Printf("%s\n", got.Words)
-	a.Say("your key is %s; keep it secret, and keep a copy elsewhere", got.KeyFile)
-	a.Say("when the owner has added you, run: %v", remedy.Command{"guardian", "requests"})
+	a.Report(acceptedMessage{got.Name, got.Vault, got.Words, got.KeyFile, got.NewKey}, func() {
+		a.Say("you have accepted as %s%s; call the owner, and read out these words:", visible.Name(got.Name), prose.Mark(got.Vault != "", ", for the vault "+visible.Name(got.Vault)))
+		a.Printf("%s\n", got.Words)
+		a.Say("your key is %s; keep it secret, and keep a copy elsewhere", got.KeyFile)
+		a.Say("when the owner has added you, run: %v", remedy.Command{"guardian", "requests"})
+	})
 }

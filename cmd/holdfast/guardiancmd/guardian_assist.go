@@ -66,7 +66,7 @@ func assist(ctx context.Context, a *cli.App, m invite.Machine, g guardian.Guarde
 	var s invite.Assistance
 	words := invite.Words(f.words)
 	if words == "" {
-		if s, err = offerHelp(ctx, a, m, g, f); err != nil || !guarding.Asks(a) || s.State == invite.Verified {
+		if s, err = offerHelp(ctx, a, m, g, f); err != nil || !a.IsInteractive() || s.State == invite.Verified {
 			return err
 		}
 		cli.Writef(a.Err, "Have the words on their screen read out.\n")
@@ -92,7 +92,7 @@ func offerHelp(ctx context.Context, a *cli.App, m invite.Machine, g guardian.Gua
 	}
 	guarding.WarnOfNodes(a, s.Progress)
 	printAssistance(a, s)
-	for guarding.Asks(a) && s.State == invite.Waiting {
+	for a.IsInteractive() && s.State == invite.Waiting {
 		if err := guarding.Pause(ctx); err != nil {
 			return s, err
 		}
@@ -109,27 +109,25 @@ func offerHelp(ctx context.Context, a *cli.App, m invite.Machine, g guardian.Gua
 func printAssistance(a *cli.App, s invite.Assistance) {
 	danger := fmt.Sprintf("with the shares of %d guardians, that person can read ALL data of the vault %s, and that cannot be taken back; "+
 		"call them on a number that you already had, and help only if you know the voice", s.Needed, visible.Name(s.Vault))
-	if a.JSON {
-		a.Emit(assistanceMessage{s.Vault, s.Line, cli.Time(s.Expires), s.State, len(s.Answers), s.Needed, danger})
-		return
-	}
-	switch s.State {
-	case invite.Verified:
-		a.Printf("sent: your share of the vault %s went to the person whose words you confirmed\n", visible.Name(s.Vault))
-		a.Say("to help with another recovery, %v", assistAgain())
-		return
-	case invite.Waiting:
-		a.Printf("%s\n", s.Line)
-		a.Say("send this line to the person who recovers, who has until %s to run: %v", typed.FormatTime(s.Expires), remedy.Command{"recover", "--guardian", "LINE"})
-	case invite.Contested:
-		a.Warn("the line has %d different answers, so another person has read it too; none is taken by default", len(s.Answers))
-	default:
-		a.Say("the line has been answered")
-	}
-	a.Warn("%s", danger)
-	if !guarding.Asks(a) {
-		a.Say("to send your share, give the ten words that they read out: %v", remedy.Command{"guardian", "assist", "--words", "WORDS"})
-	} else if s.State == invite.Waiting {
-		a.Say("waiting for the answer; you can press Ctrl-C, and run this command again later")
-	}
+	a.Report(assistanceMessage{s.Vault, s.Line, cli.Time(s.Expires), s.State, len(s.Answers), s.Needed, danger}, func() {
+		switch s.State {
+		case invite.Verified:
+			a.Printf("sent: your share of the vault %s went to the person whose words you confirmed\n", visible.Name(s.Vault))
+			a.Say("to help with another recovery, %v", assistAgain())
+			return
+		case invite.Waiting:
+			a.Printf("%s\n", s.Line)
+			a.Say("send this line to the person who recovers, who has until %s to run: %v", typed.FormatTime(s.Expires), remedy.Command{"recover", "--guardian", "LINE"})
+		case invite.Contested:
+			a.Warn("the line has %d different answers, so another person has read it too; none is taken by default", len(s.Answers))
+		default:
+			a.Say("the line has been answered")
+		}
+		a.Warn("%s", danger)
+		if !a.IsInteractive() {
+			a.Say("to send your share, give the ten words that they read out: %v", remedy.Command{"guardian", "assist", "--words", "WORDS"})
+		} else if s.State == invite.Waiting {
+			a.Say("waiting for the answer; you can press Ctrl-C, and run this command again later")
+		}
+	})
 }

@@ -74,18 +74,16 @@ func confirmShare(ctx context.Context, a *cli.App, f access.PlaceFlags, name str
 	if err != nil {
 		a.Warn("this machine has not noted the vault, so your commands still need --key: %v", err)
 	}
-	if a.JSON {
-		a.Emit(confirmationMessage{
-			Vault: ch.ID().String(), VaultName: guarded.Name, Charter: ch.Number, Name: key.Name, Key: key.Public().Key.String(),
-			Index: share.Index, Of: share.Of, Threshold: share.Threshold, Kept: kept, Members: len(ch.Members),
-		})
-		return nil
-	}
-	a.Printf("confirmed: share %d of %d is right; %d of %d members have your confirmation\n", share.Index, share.Of, kept, len(ch.Members))
-	if err == nil && cli.Terminal(a.Err) { // a yearly timer stays silent
-		access.HintsForVisit(a, lookup.Lookup{Vault: ch.ID()}, f)
-		a.Say("you guard the vault %s on this machine; to see what waits: %v", visible.Name(guarded.Name), remedy.Command{"guardian", "requests"})
-	}
+	a.Report(confirmationMessage{
+		Vault: ch.ID().String(), VaultName: guarded.Name, Charter: ch.Number, Name: key.Name, Key: key.Public().Key.String(),
+		Index: share.Index, Of: share.Of, Threshold: share.Threshold, Kept: kept, Members: len(ch.Members),
+	}, func() {
+		a.Printf("confirmed: share %d of %d is right; %d of %d members have your confirmation\n", share.Index, share.Of, kept, len(ch.Members))
+		if err == nil && cli.Terminal(a.Err) { // a yearly timer stays silent
+			access.HintsForVisit(a, lookup.Lookup{Vault: ch.ID()}, f)
+			a.Say("you guard the vault %s on this machine; to see what waits: %v", visible.Name(guarded.Name), remedy.Command{"guardian", "requests"})
+		}
+	})
 	return nil
 }
 
@@ -128,21 +126,20 @@ func PrintGuardianList(a *cli.App, ch ledger.Charter, all []requests.Confirmed, 
 		}
 	}
 	now := time.Now()
-	if a.JSON {
+	messageOf := func(g requests.Confirmed) cli.Message {
+		m := guarding.GuardianMessageOf(g, now)
+		m.ToldBy = toldBy(told, g.Key)
+		return m
+	}
+	a.ReportEach(all, messageOf, func() {
+		a.Printf("%s\n", guarding.GuardedBy(ch))
 		for _, g := range all {
-			m := guarding.GuardianMessageOf(g, now)
-			m.ToldBy = toldBy(told, g.Key)
-			a.Emit(m)
+			word := guarding.ConfirmedText(g, now)
+			a.Printf("  guardian %-16s %s   %s\n", visible.Name(g.Name), g.Key.String(), prose.Mark(len(ch.Secret) > 0, word))
 		}
-		return
-	}
-	a.Printf("%s\n", guarding.GuardedBy(ch))
-	for _, g := range all {
-		word := guarding.ConfirmedText(g, now)
-		a.Printf("  guardian %-16s %s   %s\n", visible.Name(g.Name), g.Key.String(), prose.Mark(len(ch.Secret) > 0, word))
-	}
-	if len(ch.Secret) > 0 {
-		a.Printf("%v\n", guarding.SharesLine(ch, all))
-	}
-	guarding.PrintTold(a, told)
+		if len(ch.Secret) > 0 {
+			a.Printf("%v\n", guarding.SharesLine(ch, all))
+		}
+		guarding.PrintTold(a, told)
+	})
 }

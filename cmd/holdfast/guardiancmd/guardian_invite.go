@@ -59,18 +59,17 @@ func withdrawInvitation(ctx context.Context, a *cli.App, m invite.Machine, name 
 }
 
 func printInvited(a *cli.App, i invite.Invitation) {
-	switch {
-	case a.JSON:
-		a.Emit(guarding.InvitationMessageOf(i))
-	case i.State == invite.Waiting:
-		a.Printf("%s\n", i.Line)
-		a.Say("send this line to %s, who has until %s to run: %v", i.Name, typed.FormatTime(i.Expires), remedy.Command{"guardian", "accept", "CODE"})
-		a.Say("then call them, and run: %v", remedy.Command{"guardian", "verify", i.Name})
-	default:
-		a.Printf("%v\n", guarding.Standing(i))
-		a.Say("this invitation is used; if need be, %v", guarding.InviteAgain(i.Name))
-		a.Say("if %s is a guardian and has lost the key: %v", i.Name, guarding.ReplaceCommand(i.Name))
-	}
+	a.Report(guarding.InvitationMessageOf(i), func() {
+		if i.State == invite.Waiting {
+			a.Printf("%s\n", i.Line)
+			a.Say("send this line to %s, who has until %s to run: %v", i.Name, typed.FormatTime(i.Expires), remedy.Command{"guardian", "accept", "CODE"})
+			a.Say("then call them, and run: %v", remedy.Command{"guardian", "verify", i.Name})
+		} else {
+			a.Printf("%v\n", guarding.Standing(i))
+			a.Say("this invitation is used; if need be, %v", guarding.InviteAgain(i.Name))
+			a.Say("if %s is a guardian and has lost the key: %v", i.Name, guarding.ReplaceCommand(i.Name))
+		}
+	})
 }
 
 func guardianInvitations(a *cli.App) *cobra.Command {
@@ -88,11 +87,7 @@ func guardianInvitations(a *cli.App) *cobra.Command {
 				if failed = errors.Join(failed, i.Err); i.Err == nil {
 					guarding.WarnOfNodes(a, i.Progress)
 				}
-				if a.JSON {
-					a.Emit(guarding.InvitationMessageOf(i))
-				} else {
-					a.Printf("%v\n", guarding.Standing(i))
-				}
+				a.Reportf(guarding.InvitationMessageOf(i), "%v\n", guarding.Standing(i))
 			}
 			if len(all) == 0 && failed == nil {
 				a.Say("this machine has invited no guardian; to do so: %v", remedy.Command{"guardian", "invite", "NAME"})
@@ -116,15 +111,13 @@ func guardianVerify(a *cli.App) *cobra.Command {
 				return err
 			}
 			i, err := guarding.Verify(c.Context(), a, m, args[0], invite.Words(words))
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case a.JSON:
-				a.Emit(guarding.InvitationMessageOf(i))
-			default:
+			}
+			a.Report(guarding.InvitationMessageOf(i), func() {
 				a.Printf("%v\n", guarding.Standing(i))
 				a.Say("%v", afterVerify(c.Context(), a, i))
-			}
+			})
 			return nil
 		},
 	}

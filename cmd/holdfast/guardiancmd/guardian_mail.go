@@ -112,7 +112,7 @@ func noteMailOf(a *cli.App, keyFile, address string) error {
 	if err == nil {
 		_, err = noteMail(key, address, "")
 	}
-	if err == nil && !a.JSON {
+	if err == nil {
 		a.Say("once the vault names you, run %v: its operators then send their codes to %s", remedy.Command{"guardian", "mail"}, address)
 	}
 	return err
@@ -209,7 +209,7 @@ func (w *mailWish) orderFor(members []ledger.Member) visit.MailOrder {
 func (w *mailWish) enterCodes(ctx context.Context, a *cli.App, v *visit.Visit, store guardian.Store, key guardian.Key) error {
 	s, err := v.Mail(ctx, store, key, w.orderFor(v.Charter().Members))
 	w.accepted = append(w.accepted, s.Accepted...)
-	for err == nil && w.address != "" && !a.JSON && a.CanAsk() && len(s.Names(mailrpc.StateCode)) > 0 {
+	for err == nil && w.address != "" && a.IsInteractive() && len(s.Names(mailrpc.StateCode)) > 0 {
 		line, err := a.AskLine(ctx, fmt.Sprintf("enter a code that %s has mailed to you, or nothing to do it later:", strings.Join(s.Names(mailrpc.StateCode), " or ")))
 		if err != nil || line == "" {
 			return err
@@ -244,47 +244,47 @@ type memberMail struct {
 }
 
 func printMail(a *cli.App, vault, name string, s visit.MailState) {
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := mailMessage{vault, name, s.Address.To, s.Address.Language, s.Writing(), []memberMail{}}
 		for _, one := range s.Members {
 			m.Members = append(m.Members, memberMail{one.Name, string(one.State), one.Writes})
 		}
-		a.Emit(m)
-		return
-	}
-	about, on := prose.Mark(name != "", name+": "), s.Names(mailrpc.StateOn)
-	switch {
-	case s.Address.Number == 0:
-		a.Printf("%sthis machine has no mail address of yours; to give one: %v\n", about, remedy.Command{"guardian", "mail", "ADDRESS"})
-	case s.Address.To == "":
-		a.Printf("%syour address is removed\n", about)
-	case vault == "":
-		a.Printf("noted %s; once you guard a vault, its operators mail you their codes\n", s.Address.To)
-	case len(on) > 0:
-		a.Printf("%s%s would tell you at %s: %s\n", about, prose.Plural(len(on), "operator"), s.Address.To, strings.Join(on, ", "))
-	default:
-		a.Printf("%sno operator would tell you at %s yet\n", about, s.Address.To)
-	}
-	if n := s.Writing() - len(on); n > 0 {
-		a.Printf("  mail from %s still goes to your earlier address, until you enter the codes\n", prose.Plural(n, "operator"))
-	}
-	if len(s.Members) > 0 && s.Address.To != "" && len(s.Names(mailrpc.StateOff)) == len(s.Members) {
-		a.Printf("  no operator of this vault writes to guardians, so tell the owner; %v\n", guarding.AllowMail())
-		a.Printf("  until then, look for yourself every week: %v\n", remedy.Command{"guardian", "requests"})
-	}
-	for _, line := range []struct {
-		state mailrpc.State
-		text  string
-	}{
-		{mailrpc.StateCode, a.Sprintf("a code comes from each of %%s; enter them with: %v", remedy.Command{"guardian", "mail", "--code", "CODE"})},
-		{mailrpc.StateLimited, a.Sprintf("a limit keeps %%s from writing now; try again tomorrow: %v", remedy.Command{"guardian", "mail"})},
-		{mailrpc.StateFailing, "the mail server of %s has not accepted the mail; check the address, or tell the operator"},
-		{mailrpc.StateSilent, "%s could not be asked; your next command tries again"},
-	} {
-		if names := s.Names(line.state); len(names) > 0 {
-			a.Printf("  %s\n", fmt.Sprintf(line.text, strings.Join(names, ", ")))
+		return m
+	}, func() {
+		about, on := prose.Mark(name != "", name+": "), s.Names(mailrpc.StateOn)
+		switch {
+		case s.Address.Number == 0:
+			a.Printf("%sthis machine has no mail address of yours; to give one: %v\n", about, remedy.Command{"guardian", "mail", "ADDRESS"})
+		case s.Address.To == "":
+			a.Printf("%syour address is removed\n", about)
+		case vault == "":
+			a.Printf("noted %s; once you guard a vault, its operators mail you their codes\n", s.Address.To)
+		case len(on) > 0:
+			a.Printf("%s%s would tell you at %s: %s\n", about, prose.Plural(len(on), "operator"), s.Address.To, strings.Join(on, ", "))
+		default:
+			a.Printf("%sno operator would tell you at %s yet\n", about, s.Address.To)
 		}
-	}
+		if n := s.Writing() - len(on); n > 0 {
+			a.Printf("  mail from %s still goes to your earlier address, until you enter the codes\n", prose.Plural(n, "operator"))
+		}
+		if len(s.Members) > 0 && s.Address.To != "" && len(s.Names(mailrpc.StateOff)) == len(s.Members) {
+			a.Printf("  no operator of this vault writes to guardians, so tell the owner; %v\n", guarding.AllowMail())
+			a.Printf("  until then, look for yourself every week: %v\n", remedy.Command{"guardian", "requests"})
+		}
+		for _, line := range []struct {
+			state mailrpc.State
+			text  string
+		}{
+			{mailrpc.StateCode, a.Sprintf("a code comes from each of %%s; enter them with: %v", remedy.Command{"guardian", "mail", "--code", "CODE"})},
+			{mailrpc.StateLimited, a.Sprintf("a limit keeps %%s from writing now; try again tomorrow: %v", remedy.Command{"guardian", "mail"})},
+			{mailrpc.StateFailing, "the mail server of %s has not accepted the mail; check the address, or tell the operator"},
+			{mailrpc.StateSilent, "%s could not be asked; your next command tries again"},
+		} {
+			if names := s.Names(line.state); len(names) > 0 {
+				a.Printf("  %s\n", fmt.Sprintf(line.text, strings.Join(names, ", ")))
+			}
+		}
+	})
 }
 
 // remindOfCodes names the members that wait for their code, such as a new one, and warns if too few would write.

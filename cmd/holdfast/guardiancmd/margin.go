@@ -23,11 +23,14 @@ func tellMargin(a *cli.App, name string, ch ledger.Charter, r margin.Report) {
 	of := prose.Mark(name != "", " of vault "+visible.Name(name))
 	switch {
 	case r.Level == "":
-	case a.JSON:
-		a.Emit(marginMessage{ch.ID().String(), name, r})
-	case r.Level.NeedsPerson():
-		a.Warn("the margin%s is reduced: %s; %s", of, r, health.NextForGuardian(r))
-	case !margin.Vault{Charter: ch}.IsOneStore():
-		a.Say("margin%s: %s", of, r)
+	default:
+		a.Report(marginMessage{ch.ID().String(), name, r}, func() {
+			switch {
+			case r.Level.NeedsPerson():
+				a.Warn("the margin%s is reduced: %s; %s", of, r, health.NextForGuardian(r))
+			case !margin.Vault{Charter: ch}.IsOneStore():
+				a.Say("margin%s: %s", of, r)
+			}
+		})
 	}
 }

@@ -16,11 +16,9 @@ func keepSharePage(a *cli.App, l paper.Language, own devices.OwnShare, holder, p
 	if err := local.WriteNew(path, page); err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(sharePageMessage{Vault: own.File.Vault.String(), Page: path})
-		return nil
-	}
-	a.Printf("page %s (for printing; as secret as your key)\n", cli.FileName(path))
-	a.Say("print %s and keep it apart from your key file; then delete the file", path)
+	a.Report(sharePageMessage{Vault: own.File.Vault.String(), Page: path}, func() {
+		a.Printf("page %s (for printing; as secret as your key)\n", cli.FileName(path))
+		a.Say("print %s and keep it apart from your key file; then delete the file", path)
+	})
 	return nil
 }

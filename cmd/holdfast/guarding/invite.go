@@ -24,11 +24,7 @@ func ReplaceCommand(name string) remedy.Remedy {
 
 // PrintLine prints the line of an invitation, or its message.
 func PrintLine(a *cli.App, i invite.Invitation) {
-	if a.JSON {
-		a.Emit(InvitationMessageOf(i))
-	} else {
-		a.Printf("%s\n", i.Line)
-	}
+	a.Reportf(InvitationMessageOf(i), "%s\n", i.Line)
 }
 
 // Invite makes an invitation, or returns the earlier one of that name.
@@ -81,7 +77,7 @@ func Verify(ctx context.Context, a *cli.App, m invite.Machine, name string, word
 		case len(i.Answers) == 0:
 			return i, exit.WithRemedy(cli.Waiting{Err: errors.New(a.Sprintf("%v", Standing(i)))}, exit.Forbidden, remedy.Stepf("the guardian runs %v; then run this command again",
 				remedy.Command{"guardian", "accept", "CODE"}))
-		case !Asks(a):
+		case !a.IsInteractive():
 			return i, exit.Usagef("--words is needed without a terminal: the ten words that %s reads out", name)
 		}
 		cli.Writef(a.Err, "Call %s on a number that you already had, and have the words on their screen read out.\n", i.Name)

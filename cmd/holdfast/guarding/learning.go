@@ -71,7 +71,7 @@ func offerFurther(ctx context.Context, a *cli.App, m invite.Machine) error {
 		case ref == v.Vault.String():
 		case ref != "":
 			continue
-		case !Asks(a):
+		case !a.IsInteractive():
 			a.Warn("%s; to agree: %v", asks, remedy.Command{"guardian", "confirm", "--vault", v.Vault.String()})
 			continue
 		default:

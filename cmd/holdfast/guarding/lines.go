@@ -77,7 +77,7 @@ func commandFor(kind invitation.Kind) remedy.Remedy {
 }
 
 // Asks reports whether a person can be asked, and kept waiting.
-func Asks(a *cli.App) bool { return !a.JSON && a.CanAsk() }
+func Asks(a *cli.App) bool { return a.IsInteractive() }
 
 const pollEvery = 3 * time.Second
 

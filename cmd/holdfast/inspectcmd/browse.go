@@ -39,11 +39,7 @@ func BrowseCommand(a *cli.App) *cobra.Command {
 			}
 			defer server.Close()
 			return s.run(c.Context(), func(t *tree.Tree) error {
-				if a.JSON {
-					a.Emit(servingMessage{server.URL(), len(t.Snapshots())})
-				} else {
-					a.Printf("%s\n", server.URL())
-				}
+				a.Reportf(servingMessage{server.URL(), len(t.Snapshots())}, "%s\n", server.URL())
 				a.Say("serving %s; open this address in a browser or as a WebDAV server, and keep it secret; Ctrl-C stops", prose.Plural(len(t.Snapshots()), "snapshot"))
 				return server.Serve(c.Context(), t)
 			})

@@ -62,23 +62,17 @@ func (q *inquiry) diff(ctx context.Context, args []string, f catalog.Filter, met
 		return err
 	}
 	from, to := sides[0].Snapshot.ID(), sides[1].Snapshot.ID()
-	if q.JSON {
-		q.Emit(diffSummaryMessage{
-			Source: from, Target: to, ChangedFiles: d.ChangedFiles, Complete: q.failure == nil,
-			Added: diffCountsOf(d.Added, d.AddedChunks), Removed: diffCountsOf(d.Removed, d.RemovedChunks),
-		})
-	}
+	q.Record(diffSummaryMessage{
+		Source: from, Target: to, ChangedFiles: d.ChangedFiles, Complete: q.failure == nil,
+		Added: diffCountsOf(d.Added, d.AddedChunks), Removed: diffCountsOf(d.Removed, d.RemovedChunks),
+	})
 	q.Say("from %.8s to %.8s: %d added (%s), %d removed (%s), %d modified",
 		from, to, d.Added.Entries(), prose.FormatSize(d.Added.Bytes), d.Removed.Entries(), prose.FormatSize(d.Removed.Bytes), d.ChangedFiles)
 	return nil
 }
 
 func printPathChange(a *cli.App, c past.Change) {
-	if !a.JSON {
-		a.Printf("%-5s%s\n", c.Modifier, cli.FileName(c.Path))
-		return
-	}
-	a.Emit(changeMessage{cli.PathOf(c.Path), c.Modifier})
+	a.Reportf(changeMessage{cli.PathOf(c.Path), c.Modifier}, "%-5s%s\n", c.Modifier, cli.FileName(c.Path))
 }
 
 // changeMessage is printed by diff for each path that differs.

@@ -119,7 +119,7 @@ func (q *inquiry) find(ctx context.Context, f findFlags) error {
 	if !f.reverse {
 		slices.Reverse(snaps)
 	}
-	p := matchPrinter{App: q.App, style: f.style, array: q.JSON && q.LikeRestic()}
+	p := matchPrinter{App: q.App, style: f.style, array: q.IsResticJSON()}
 	q.Buffered(func() { q.reader.Find(ctx, snaps, f.query, p.print) })
 	switch {
 	case ctx.Err() != nil:
@@ -128,8 +128,8 @@ func (q *inquiry) find(ctx context.Context, f findFlags) error {
 		q.Printf("[]\n")
 	case p.array:
 		p.endGroup("]\n")
-	case q.JSON:
-		q.Emit(findSummaryMessage{Hits: p.total, Snapshots: len(snaps), Complete: q.isComplete(), Unmatched: f.query.Names.Unmatched()})
+	default:
+		q.Record(findSummaryMessage{Hits: p.total, Snapshots: len(snaps), Complete: q.isComplete(), Unmatched: f.query.Names.Unmatched()})
 	}
 	p.warnOfFlaws(ctx, q.examiner())
 	for _, pattern := range f.query.Names.Unmatched() {
@@ -187,11 +187,13 @@ func (p *matchPrinter) print(s *catalog.Snapshot, m past.Match) {
 	switch {
 	case p.array:
 		p.EmitElement(placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)})
-	case p.JSON:
-		p.Emit(matchMessage{placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)}, s.ID(), cli.Time(s.When()), catalog.KindsOf(flaws)})
 	default:
-		p.Printf("%s  ", snaps.TimeText(p.App, s.When()))
-		printEntry(p.App, s.ID()[:8]+":"+m.Path, m.Node, p.style)
+		p.ReportFunc(func() cli.Message {
+			return matchMessage{placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)}, s.ID(), cli.Time(s.When()), catalog.KindsOf(flaws)}
+		}, func() {
+			p.Printf("%s  ", snaps.TimeText(p.App, s.When()))
+			printEntry(p.App, s.ID()[:8]+":"+m.Path, m.Node, p.style)
+		})
 	}
 }
 

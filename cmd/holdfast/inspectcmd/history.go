@@ -167,7 +167,7 @@ type versionMessage struct {
 func (versionMessage) MessageType() string { return "version" }
 
 func printVersion(a *cli.App, v *past.Version, flaws []catalog.FlawKind) {
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := versionMessage{
 			Path: cli.PathOf(v.Path), Version: v.Number, Deleted: v.Node == nil, Snapshots: v.Snapshots, Device: v.Last.Device, Hostname: v.Last.Info.Host,
 			FirstSnapshot: v.First.ID(), FirstSeen: cli.Time(v.First.When()), Snapshot: v.Last.ID(), LastSeen: cli.Time(v.Last.When()), Flaws: flaws,
@@ -175,18 +175,18 @@ func printVersion(a *cli.App, v *past.Version, flaws []catalog.FlawKind) {
 		if v.Node != nil {
 			m.entry = new(entryOf(a, v.Node))
 		}
-		a.Emit(m)
-		return
-	}
-	number, what := "-", "deleted"
-	if n := v.Node; n != nil {
-		if number, what = strconv.Itoa(v.Number), string(n.Type); n.Type == snapshot.File {
-			what = prose.FormatSize(n.Size)
+		return m
+	}, func() {
+		number, what := "-", "deleted"
+		if n := v.Node; n != nil {
+			if number, what = strconv.Itoa(v.Number), string(n.Type); n.Type == snapshot.File {
+				what = prose.FormatSize(n.Size)
+			}
 		}
-	}
-	whose := v.Last.Info.Host
-	if v.Last.Device != whose { // a device can give its snapshots any host
-		whose += ", device " + v.Last.Device
-	}
-	a.Printf("%3s  %s  %.8s  %9s  in %s of %s%s\n", number, snaps.TimeText(a, v.First.When()), v.Last.ID(), what, prose.Plural(v.Snapshots, "snapshot"), whose, snaps.FlawMarks(flaws))
+		whose := v.Last.Info.Host
+		if v.Last.Device != whose { // a device can give its snapshots any host
+			whose += ", device " + v.Last.Device
+		}
+		a.Printf("%3s  %s  %.8s  %9s  in %s of %s%s\n", number, snaps.TimeText(a, v.First.When()), v.Last.ID(), what, prose.Plural(v.Snapshots, "snapshot"), whose, snaps.FlawMarks(flaws))
+	})
 }

@@ -90,8 +90,8 @@ func ls(ctx context.Context, a *cli.App, found Found, args []string, f lsFlags) 
 		return err
 	}
 	defer done()
-	if a.JSON && f.bucket.Name == "" {
-		a.Emit(lsSnapshotMessage{snaps.MessageOf(v.Snapshot), "snapshot"})
+	if f.bucket.Name == "" {
+		a.Record(lsSnapshotMessage{snaps.MessageOf(v.Snapshot), "snapshot"})
 	}
 	list := past.List{Tree: f.tree || f.ncdu}
 	add := list.Add

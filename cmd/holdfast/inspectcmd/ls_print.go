@@ -32,22 +32,20 @@ type nodeMessage struct {
 func (nodeMessage) MessageType() string { return "node" }
 
 func printEntry(a *cli.App, path string, n *snapshot.Node, style nodeStyle) {
-	if a.JSON {
-		a.Emit(nodeMessage{placedEntry{cli.PathOf(path), entryOf(a, n)}, "node"})
-		return
-	}
-	if !style.long {
-		a.Printf("%s\n", cli.FileName(path))
-		return
-	}
-	target, size := "", strconv.FormatInt(n.Size, 10)
-	if n.Type == snapshot.Symlink {
-		target = " -> " + string(n.Target)
-	}
-	if style.human {
-		size = prose.FormatSize(n.Size)
-	}
-	a.Printf("%s %5d %5d %12s %s %s%s\n", modeText(n), n.UID, n.GID, size, snaps.TimeText(a, n.MTime.Time()), cli.FileName(path), cli.FileName(target))
+	a.ReportFunc(func() cli.Message { return nodeMessage{placedEntry{cli.PathOf(path), entryOf(a, n)}, "node"} }, func() {
+		if !style.long {
+			a.Printf("%s\n", cli.FileName(path))
+			return
+		}
+		target, size := "", strconv.FormatInt(n.Size, 10)
+		if n.Type == snapshot.Symlink {
+			target = " -> " + string(n.Target)
+		}
+		if style.human {
+			size = prose.FormatSize(n.Size)
+		}
+		a.Printf("%s %5d %5d %12s %s %s%s\n", modeText(n), n.UID, n.GID, size, snaps.TimeText(a, n.MTime.Time()), cli.FileName(path), cli.FileName(target))
+	})
 }
 
 func resticTypeAndMode(n *snapshot.Node) (string, fs.FileMode) {
@@ -76,9 +74,7 @@ func printBranches(a *cli.App, entries []*past.Entry, indent string, style nodeS
 			branch, below = "└── ", "    "
 		}
 		label := e.Path
-		if !a.JSON {
-			label = indent + branch + visible.Text(string(e.Node.Name))
-		}
+		a.Annotate(func() { label = indent + branch + visible.Text(string(e.Node.Name)) })
 		printEntry(a, label, e.Node, style)
 		printBranches(a, e.Children, indent+below, style)
 	}

@@ -47,9 +47,7 @@ type mountedMessage struct {
 func (mountedMessage) MessageType() string { return "mounted" }
 
 func tellMounted(a *cli.App, dir string, snapshots int, buckets bool) {
-	if a.JSON {
-		a.Emit(mountedMessage{cli.PathOf(dir), snapshots})
-	}
+	a.Record(mountedMessage{cli.PathOf(dir), snapshots})
 	a.Say("%s%s mounted at %s; Ctrl-C unmounts", prose.Plural(snapshots, "snapshot"), prose.Mark(buckets, " and the buckets"), dir)
 }
 

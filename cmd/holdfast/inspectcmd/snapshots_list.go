@@ -105,24 +105,27 @@ func (l *snapshotList) groups(all []catalog.Snapshot) (out [][]catalog.Snapshot)
 }
 
 func printSnapshotList(a *cli.App, all []catalog.Snapshot, l snapshotList) {
-	if a.JSON && a.LikeRestic() {
+	if a.IsResticJSON() {
 		l.emitRestic(a, all)
 		return
 	}
 	for _, group := range l.groups(all) {
 		key, grouped := listKeyOf(group[0], l.groupBy), len(l.groupBy) > 0
-		if grouped && !a.JSON {
-			a.Printf("group: %s\n", strings.TrimSpace(strings.Join(slices.Concat([]string{key.Host}, key.Paths, key.Tags), " ")))
+		if grouped {
+			a.Annotatef("group: %s\n", strings.TrimSpace(strings.Join(slices.Concat([]string{key.Host}, key.Paths, key.Tags), " ")))
 		}
 		for _, s := range group {
-			if l.compact && !a.JSON {
-				s.Info.Paths = nil
-			}
-			if !grouped || !a.JSON {
+			a.ReportFunc(func() cli.Message {
+				if grouped {
+					return groupedSnapshotMessage{snaps.MessageOf(s), key}
+				}
+				return snaps.MessageOf(s)
+			}, func() {
+				if l.compact {
+					s.Info.Paths = nil
+				}
 				snaps.PrintSnapshot(a, s)
-				continue
-			}
-			a.Emit(groupedSnapshotMessage{snaps.MessageOf(s), key})
+			})
 		}
 	}
 }
@@ -169,6 +172,6 @@ func listedSnapshots(ctx context.Context, a *cli.App, cat *catalog.Catalog, refs
 	}
 	all, err := cat.Snapshots(ctx, f)
 	return slices.DeleteFunc(all, func(s catalog.Snapshot) bool {
-		return !named[s.ID()] && (len(refs) > 0 || s.Info.Partial && a.LikeRestic() && a.JSON)
+		return !named[s.ID()] && (len(refs) > 0 || s.Info.Partial && a.IsResticJSON())
 	}), err
 }

@@ -85,14 +85,15 @@ func (q *inquiry) stats(ctx context.Context, f statsFlags) error {
 			m.Size = c.BytesByPath
 		}
 	}
-	switch m.Complete = q.failure == nil; {
-	case ctx.Err() != nil:
-	case q.JSON:
-		q.Emit(m)
-	case f.mode == "raw-data":
-		q.Printf("%s of %s: %s, chunks: %d\n", f.mode, prose.Plural(len(snaps), "snapshot"), prose.FormatSize(m.Size), m.Chunks)
-	default:
-		q.Printf("%s of %s: %s, entries: %d\n", f.mode, prose.Plural(len(snaps), "snapshot"), prose.FormatSize(m.Size), m.Files)
+	m.Complete = q.failure == nil
+	if ctx.Err() == nil {
+		q.Report(m, func() {
+			if f.mode == "raw-data" {
+				q.Printf("%s of %s: %s, chunks: %d\n", f.mode, prose.Plural(len(snaps), "snapshot"), prose.FormatSize(m.Size), m.Chunks)
+			} else {
+				q.Printf("%s of %s: %s, entries: %d\n", f.mode, prose.Plural(len(snaps), "snapshot"), prose.FormatSize(m.Size), m.Files)
+			}
+		})
 	}
 	return nil
 }
@@ -120,16 +121,14 @@ func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, sizes 
 	o.total, o.each = sizer.RestoreSize(ctx, snaps)
 	o.growth = sizer.Growth(ctx, snaps, f.depth, f.top)
 	o.stored, o.alone = q.reader.StoredSize(ctx, snaps, all)
-	switch {
-	case ctx.Err() != nil:
-	case q.JSON:
-		q.Emit(o.message(q.failure == nil))
-	default:
-		printOverview(q.App, o)
-		sizes.print(q.App)
-		if f.wholeVault() && diagnosis.NeedsNoWait(q.session) {
-			q.Say("to see what can be freed today: %v", remedy.Command{"store", "free"})
-		}
+	if ctx.Err() == nil {
+		q.ReportFunc(func() cli.Message { return o.message(q.failure == nil) }, func() {
+			printOverview(q.App, o)
+			sizes.print(q.App)
+			if f.wholeVault() && diagnosis.NeedsNoWait(q.session) {
+				q.Say("to see what can be freed today: %v", remedy.Command{"store", "free"})
+			}
+		})
 	}
 	return nil
 }

@@ -91,11 +91,7 @@ func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 	}
 	defer l.Close()
 	url := server.URL(l)
-	if a.JSON {
-		a.Emit(uiMessage{url})
-	} else {
-		a.Printf("%s\n", url)
-	}
+	a.Reportf(uiMessage{url}, "%s\n", url)
 	a.Say("the web UI is at this address; keep it secret; Ctrl-C stops")
 	if !f.noOpen {
 		remove, err := openBrowser(url)

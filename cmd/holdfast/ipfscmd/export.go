@@ -113,8 +113,8 @@ func (d destination) write(ctx context.Context, what string, size int64, fill fu
 	if err != nil && d.file == "" && written.Load() > 0 {
 		return errors.Join(errors.New("the output is incomplete"), err)
 	}
-	if err == nil && a.JSON {
-		a.Emit(writtenMessage{what, d.file, written.Load()})
+	if err == nil {
+		a.Record(writtenMessage{what, d.file, written.Load()})
 	}
 	return err
 }

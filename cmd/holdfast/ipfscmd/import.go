@@ -113,15 +113,10 @@ func interruptible(ctx context.Context, r io.Reader) io.ReadCloser {
 
 func printImported(a *cli.App, done gateway.Imported, whole bool) {
 	for _, p := range done.Pins {
-		if a.JSON {
-			a.Emit(messageOf(p))
-		} else {
-			a.Printf("pinned %s (%s)\n", p.Root, sizeText(ipfs.Size{Blocks: p.Blocks, Bytes: p.Bytes}))
-		}
+		a.Reportf(messageOf(p), "pinned %s (%s)\n", p.Root, sizeText(ipfs.Size{Blocks: p.Blocks, Bytes: p.Bytes}))
 	}
-	if whole && a.JSON {
-		a.Emit(importedMessage{done.Read.Blocks, done.Read.Bytes, done.Added.Blocks, done.Added.Bytes})
-	} else if whole {
+	if whole {
+		a.Record(importedMessage{done.Read.Blocks, done.Read.Bytes, done.Added.Blocks, done.Added.Bytes})
 		a.Say("new in the vault: %s", sizeText(done.Added))
 	}
 }

@@ -81,27 +81,25 @@ func pinsCommand(a *cli.App) *cobra.Command {
 
 func printPin(a *cli.App, p gateway.Pin) {
 	m := messageOf(p)
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	size, access := prose.Mark(p.Status == ipfs.Pinned, prose.FormatSize(p.Bytes)), cmp.Or(prose.Mark(p.Published, "published"), "private")
-	a.Printf("%s\n", strings.TrimRight(fmt.Sprintf("%-8s  %-9s  %9s  %s  %s", m.Status, access, size, m.Root, prose.OneLine(p.Name)), " "))
-	if p.Why != "" {
-		a.Printf("  %s\n", prose.Cut(prose.OneLine(p.Why), 1000))
-	}
-	if p.Replaced() {
-		a.Printf("  kept until the pin that replaces it is complete or removed: %s\n", p.ReplacedBy)
-	}
+	a.Report(m, func() {
+		size, access := prose.Mark(p.Status == ipfs.Pinned, prose.FormatSize(p.Bytes)), cmp.Or(prose.Mark(p.Published, "published"), "private")
+		a.Printf("%s\n", strings.TrimRight(fmt.Sprintf("%-8s  %-9s  %9s  %s  %s", m.Status, access, size, m.Root, prose.OneLine(p.Name)), " "))
+		if p.Why != "" {
+			a.Printf("  %s\n", prose.Cut(prose.OneLine(p.Why), 1000))
+		}
+		if p.Replaced() {
+			a.Printf("  kept until the pin that replaces it is complete or removed: %s\n", p.ReplacedBy)
+		}
+	})
 }
 
 func endPins(a *cli.App, m pinsMessage) {
-	if a.JSON {
-		a.Emit(m)
-	} else if m.Listed == 0 {
-		a.Printf("the vault has no IPFS pins\n")
-		a.Say("next: %v, or %v", remedy.Command{"import", "car", "FILE"}, remedy.Command{"serve", "ipfs"})
-	}
+	a.Report(m, func() {
+		if m.Listed == 0 {
+			a.Printf("the vault has no IPFS pins\n")
+			a.Say("next: %v, or %v", remedy.Command{"import", "car", "FILE"}, remedy.Command{"serve", "ipfs"})
+		}
+	})
 	if m.Stale {
 		a.Say("the newest changes may be missing, since the gateway that writes has not confirmed this list")
 	}
@@ -134,14 +132,13 @@ func printRemoved(a *cli.App, removed []gateway.Pin) {
 		first, before := removed[0], len(removed)
 		removed = slices.DeleteFunc(removed, func(p gateway.Pin) bool {
 			m, same := messageOf(p), ipfs.SameRoot(p.Root, first.Root)
-			if m.removed = true; same && a.JSON {
-				a.Emit(m)
+			m.removed = true
+			if same {
+				a.Record(m)
 			}
 			return same
 		})
-		if !a.JSON {
-			a.Printf("removed %s of %s; its blocks stay for at least a week\n", prose.Plural(before-len(removed), "pin"), first.Root)
-		}
+		a.Annotatef("removed %s of %s; its blocks stay for at least a week\n", prose.Plural(before-len(removed), "pin"), first.Root)
 		if first.Published {
 			a.Say("it is still published, which keeps it too; to end that: %v", remedy.Command{"ipfs", "unpublish", first.Root.String()})
 		}

@@ -52,16 +52,14 @@ func publish(ctx context.Context, a *cli.App, text string) error {
 		if door := client.Door(gateway.IPFSDoor); door != "" {
 			m.URL = door + "/ipfs/" + m.Root + "?format=car"
 		}
-		if a.JSON {
-			a.Emit(m)
-			return nil
-		}
-		a.Printf("published %s (%s)\n", root, sizeText(size))
-		if m.URL == "" {
-			a.Say("this machine does not serve it yet; next: %v", remedy.Command{"serve", "ipfs"})
-		} else {
-			a.Printf("%s\n", m.URL)
-		}
+		a.Report(m, func() {
+			a.Printf("published %s (%s)\n", root, sizeText(size))
+			if m.URL == "" {
+				a.Say("this machine does not serve it yet; next: %v", remedy.Command{"serve", "ipfs"})
+			} else {
+				a.Printf("%s\n", m.URL)
+			}
+		})
 		return nil
 	})
 }
@@ -80,11 +78,7 @@ func unpublishCommand(a *cli.App) *cobra.Command {
 				if _, err := gateway.Unpublish().Do(c.Context(), client, root, gateway.Streams{}); err != nil {
 					return err
 				}
-				if a.JSON {
-					a.Emit(unpublishedMessage{root.String()})
-				} else {
-					a.Printf("unpublished %s; unless it is pinned, its blocks are removed after a week\n", root)
-				}
+				a.Reportf(unpublishedMessage{root.String()}, "unpublished %s; unless it is pinned, its blocks are removed after a week\n", root)
 				return nil
 			})
 		},

@@ -86,14 +86,13 @@ func writeReceipt(ctx context.Context, to destination, root cid.Cid, brief bool)
 		return err
 	}
 	m := receiptMessage{gateways.StatementOf(shown, file), shown.Statement.Entry.String(), shown.Commit.Whole, to.file}
-	switch {
-	case a.JSON:
-		a.Emit(m)
-	case to.file == "":
-		a.Tell("digest " + m.Digest)
-	default:
-		a.Printf("%s\n", m.Digest)
-	}
+	a.Report(m, func() {
+		if to.file == "" {
+			a.Tell("digest " + m.Digest)
+		} else {
+			a.Printf("%s\n", m.Digest)
+		}
+	})
 	for _, line := range gateways.Attested(shown.Commit) {
 		a.Say("%s", line)
 	}

@@ -150,18 +150,16 @@ type settingMessage struct {
 func (settingMessage) MessageType() string { return "setting" }
 
 func printJobSettings(a *cli.App, j jobs.Job, origin bool) {
-	if !a.JSON {
-		a.Printf("[jobs.%s]\n", j.Name)
-	}
+	a.Annotatef("[jobs.%s]\n", j.Name)
 	for _, s := range j.Settings() {
-		switch line := s.Key() + " = " + settingText(s.Shown()); {
-		case a.JSON:
-			a.Emit(settingMessage{j.Name, s.Key(), s.Shown(), s.Origin})
-		case origin:
-			a.Printf("%-44s # %s\n", line, s.Origin)
-		default:
-			a.Printf("%s\n", line)
-		}
+		line := s.Key() + " = " + settingText(s.Shown())
+		a.Report(settingMessage{j.Name, s.Key(), s.Shown(), s.Origin}, func() {
+			if origin {
+				a.Printf("%-44s # %s\n", line, s.Origin)
+			} else {
+				a.Printf("%s\n", line)
+			}
+		})
 	}
 }
 

@@ -307,13 +307,12 @@ func (ch *jobChange) print(m messages.ConfigChange) {
 		ch.a.Printf("the new rules let %s expire; the oldest that they keep is from %s\n",
 			prose.Plural(m.Expiring, "snapshot"), typed.FormatTime(time.Time(*m.Oldest)))
 	}
-	switch {
-	case ch.a.JSON:
-		ch.a.Emit(m)
-	case m.DryRun:
-		ch.a.Printf("job %s would be valid with this change\n", m.Job)
-		unattended.SayDry(ch.a)
-	default:
-		ch.a.Printf("job %s is changed in %s\n", m.Job, cli.FileName(m.File))
-	}
+	ch.a.Report(m, func() {
+		if m.DryRun {
+			ch.a.Printf("job %s would be valid with this change\n", m.Job)
+			unattended.SayDry(ch.a)
+		} else {
+			ch.a.Printf("job %s is changed in %s\n", m.Job, cli.FileName(m.File))
+		}
+	})
 }

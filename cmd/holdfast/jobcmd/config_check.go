@@ -51,11 +51,12 @@ func configCheck(a *cli.App) *cobra.Command {
 				if j.Value("command") != "" && j.Value("ignore-file") != "" {
 					a.Warn("the key ignore-file has no effect: %s", storesStream(j))
 				}
-				if failed = errors.Join(failed, err); a.JSON {
-					a.Emit(checkMessage{j.Name, j.File, err == nil})
-				} else if err == nil {
-					a.Printf("job %s is valid\n", j.Name)
-				}
+				failed = errors.Join(failed, err)
+				a.Report(checkMessage{j.Name, j.File, err == nil}, func() {
+					if err == nil {
+						a.Printf("job %s is valid\n", j.Name)
+					}
+				})
 			}
 			return failed
 		}),

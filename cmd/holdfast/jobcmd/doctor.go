@@ -106,9 +106,7 @@ func (e *examination) end() error {
 		all = append(all, f.Finding)
 	}
 	worst := node.Worst(all)
-	if e.a.JSON {
-		e.a.Emit(doctorMessage{worst, e.found})
-	}
+	e.a.Record(doctorMessage{worst, e.found})
 	switch worst {
 	case node.Bad:
 		return exit.WithRemedy(errors.New("a problem endangers this machine's backups"), exit.Failed, remedy.Stepf("fix the checks marked bad, then run %v again", remedy.Command{"doctor"}))

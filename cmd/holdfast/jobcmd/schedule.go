@@ -81,10 +81,8 @@ func listOtherTimers(ctx context.Context, a *cli.App) error {
 	for _, t := range all {
 		switch {
 		case !unattended.IsTimer(t.Name):
-		case a.JSON:
-			a.Emit(timerMessage{t.Name, string(t.Scheduler)})
 		default:
-			a.Printf("timer %s is installed (scheduler %s)\n", t.Name, string(t.Scheduler))
+			a.Reportf(timerMessage{t.Name, string(t.Scheduler)}, "timer %s is installed (scheduler %s)\n", t.Name, string(t.Scheduler))
 		}
 	}
 	return err
@@ -176,9 +174,7 @@ func removeJob(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State) er
 	if err := book.Remove(s.Name); err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(removeMessage{s.Name})
-	}
+	a.Record(removeMessage{s.Name})
 	a.Say("job %s is no longer scheduled or watched", s.Name)
 	return nil
 }

@@ -187,9 +187,7 @@ func recordTimer(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, f 
 		return err
 	}
 	next := j.Schedule.Next(old.Now)
-	if a.JSON {
-		a.Emit(installMessage{j.Name, t.Scheduler, j.Schedule.String(), cli.Time(next)})
-	}
+	a.Record(installMessage{j.Name, t.Scheduler, j.Schedule.String(), cli.Time(next)})
 	a.Say("job %s is due next at %s; to try it now: %v", j.Name, typed.FormatTime(next), remedy.Command{"run", j.Name})
 	return nil
 }

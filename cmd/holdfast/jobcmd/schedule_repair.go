@@ -60,11 +60,7 @@ func printRepair(a *cli.App, r unattended.Repair, dry bool) {
 	if dry {
 		verb = "would start"
 	}
-	if a.JSON {
-		a.Emit(repairMessage{r.Name, string(r.Scheduler), r.Next, dry})
-	} else {
-		a.Printf("%s %s %s\n", label, verb, cli.FileName(r.Next))
-	}
+	a.Reportf(repairMessage{r.Name, string(r.Scheduler), r.Next, dry}, "%s %s %s\n", label, verb, cli.FileName(r.Next))
 	if r.Scheduler == timer.Systemd && !r.Service && r.Next == r.Program {
 		a.Say("if it has missed a run, that is made up for now")
 	}

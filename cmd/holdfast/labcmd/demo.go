@@ -159,11 +159,7 @@ func demo(ctx context.Context, a *cli.App, source string) (err error) {
 
 func (s *story) run(ctx context.Context, title string, do func(context.Context) error) error {
 	s.step++
-	if s.JSON {
-		s.Emit(demoStepMessage{s.step, title})
-	} else {
-		s.Printf("%d. %s\n", s.step, title)
-	}
+	s.Reportf(demoStepMessage{s.step, title}, "%d. %s\n", s.step, title)
 	start := time.Now()
 	if err := do(ctx); err != nil {
 		if ctx.Err() != nil {
@@ -179,20 +175,13 @@ func (s *story) run(ctx context.Context, title string, do func(context.Context) 
 
 // note prints what a step found.
 func (s *story) note(format string, args ...any) {
-	if s.JSON {
-		s.Emit(demoNoteMessage{s.step, fmt.Sprintf(format, args...)})
-		return
-	}
-	s.Printf("   "+format+"\n", args...)
+	s.Reportf(demoNoteMessage{s.step, fmt.Sprintf(format, args...)}, "   "+format+"\n", args...)
 }
 
 func (s *story) finish() {
 	total := time.Since(s.began)
-	if s.JSON {
-		s.Emit(demoSummaryMessage{SecondsElapsed: total.Seconds(), Steps: s.step, Identical: true})
-		return
-	}
-	s.Printf("\nhalf of the operators, the owner's machine and the paper were lost, and an administrator tried to delete everything; every byte is back (%s)\n", prose.FormatSpan(total))
+	s.Reportf(demoSummaryMessage{SecondsElapsed: total.Seconds(), Steps: s.step, Identical: true},
+		"\nhalf of the operators, the owner's machine and the paper were lost, and an administrator tried to delete everything; every byte is back (%s)\n", prose.FormatSpan(total))
 }
 
 // cleanUp ends the nodes and removes the folder, also after an interruption.

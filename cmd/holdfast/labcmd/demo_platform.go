@@ -148,20 +148,18 @@ func demoPlatform(ctx context.Context, a *cli.App, size platformSize) (err error
 		}
 	}
 	total := time.Since(d.began)
-	if a.JSON {
-		a.Emit(demoPlatformMessage{
-			Merchants: size.merchants, Objects: d.total(), Read: d.totalActive(),
-			Diff: d.diff.Seconds(), Usage: d.usage.Seconds(), OneMerchant: d.oneMerchant.Seconds(),
-			FullService: d.fullService.Seconds(), Undoing: d.undoing.Seconds(), SecondsElapsed: total.Seconds(),
-		})
-		return nil
-	}
-	a.Printf("\nevery object of %d merchants is back (%s)\n", size.merchants, prose.FormatSpan(total))
-	a.Printf("the rewind of one merchant:        %s\n", prose.FormatSpan(d.oneMerchant))
-	a.Printf("the diff of one merchant:          %s\n", prose.FormatSpan(d.diff))
-	a.Printf("counting one merchant's objects:   %s\n", prose.FormatSpan(d.usage))
-	a.Printf("from the decision to full service: %s\n", prose.FormatSpan(d.fullService))
-	a.Printf("undoing the stolen key's changes:  %s\n", prose.FormatSpan(d.undoing))
+	a.Report(demoPlatformMessage{
+		Merchants: size.merchants, Objects: d.total(), Read: d.totalActive(),
+		Diff: d.diff.Seconds(), Usage: d.usage.Seconds(), OneMerchant: d.oneMerchant.Seconds(),
+		FullService: d.fullService.Seconds(), Undoing: d.undoing.Seconds(), SecondsElapsed: total.Seconds(),
+	}, func() {
+		a.Printf("\nevery object of %d merchants is back (%s)\n", size.merchants, prose.FormatSpan(total))
+		a.Printf("the rewind of one merchant:        %s\n", prose.FormatSpan(d.oneMerchant))
+		a.Printf("the diff of one merchant:          %s\n", prose.FormatSpan(d.diff))
+		a.Printf("counting one merchant's objects:   %s\n", prose.FormatSpan(d.usage))
+		a.Printf("from the decision to full service: %s\n", prose.FormatSpan(d.fullService))
+		a.Printf("undoing the stolen key's changes:  %s\n", prose.FormatSpan(d.undoing))
+	})
 	return nil
 }
 

@@ -54,13 +54,11 @@ func demoS3(ctx context.Context, a *cli.App, listen string) (err error) {
 	if err := errors.Join(os.Setenv(cli.EnvHome, m.Home), os.Setenv(cli.EnvCache, m.Cache)); err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(m)
-	} else {
+	a.Report(m, func() {
 		a.Printf("# for commands such as %v, and to kill a node:\n", remedy.Command{"bucket", "rewind"})
 		a.Printf("export %s=%s\nexport %s=%s\n", cli.EnvHome, shell.Quote(m.Home), cli.EnvCache, shell.Quote(m.Cache))
 		a.Printf("# %v kill node-1 --dir %s\n", remedy.Command{"testnet", "break"}, shell.Quote(m.Network))
-	}
+	})
 	return serve(ctx, a)
 }
 

@@ -47,12 +47,10 @@ func testnetUp(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if a.JSON {
-				a.Emit(upMessage{Dir: n.Dir(), Network: n.Name(), Nodes: n.Names(), Bootstrap: n.Bootstrap(), BootstrapFile: n.BootstrapFile()})
-			} else {
+			a.Report(upMessage{Dir: n.Dir(), Network: n.Name(), Nodes: n.Names(), Bootstrap: n.Bootstrap(), BootstrapFile: n.BootstrapFile()}, func() {
 				a.Printf("network %s is ready: %d nodes\nbootstrap %s\n", n.Name(), len(n.Names()), cli.FileName(n.BootstrapFile()))
 				a.Say("next: %v", remedy.Command{"vault", "create", "shop", "--bootstrap", n.BootstrapFile()})
-			}
+			})
 			if show {
 				return showNetwork(c.Context(), a, n.Dir())
 			}
@@ -99,11 +97,7 @@ func testnetStatus(a *cli.App) *cobra.Command {
 				if s.State == "running" {
 					up++
 				}
-				if a.JSON {
-					a.Emit(nodeMessage{s})
-					continue
-				}
-				a.Printf("%s\n", describeNode(s))
+				a.Reportf(nodeMessage{s}, "%s\n", describeNode(s))
 			}
 			a.Say("%d of %d nodes serve", up, len(n.Names()))
 			return nil
@@ -191,10 +185,6 @@ func testnetDown(a *cli.App) *cobra.Command {
 }
 
 func changed(a *cli.App, messageType, what string, names []string) error {
-	if a.JSON {
-		a.Emit(changedMessage{what, names, messageType})
-		return nil
-	}
-	a.Printf("%s: %s\n", what, strings.Join(names, " "))
+	a.Reportf(changedMessage{what, names, messageType}, "%s: %s\n", what, strings.Join(names, " "))
 	return nil
 }

@@ -36,11 +36,9 @@ func showNetwork(ctx context.Context, a *cli.App, dir string) error {
 	if err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(webMessage{s.URL()})
-	} else {
+	a.Report(webMessage{s.URL()}, func() {
 		a.Printf("%s\n", s.URL())
 		a.Say("open this address in a browser on this machine; Ctrl-C stops only the page; to stop the nodes: %v", remedy.Command{"testnet", "down", "--dir", dir})
-	}
+	})
 	return s.Serve(ctx)
 }

@@ -93,7 +93,7 @@ func (c *admitCommand) confirm(ctx context.Context, here site.Site, ref string, 
 		return exit.WithRemedy(fmt.Errorf("%s is not admitted: that name has had another server, so --yes is not enough", name), exit.Usage, withFingerprint)
 	case c.yes:
 		return nil
-	case c.JSON || !c.CanAsk():
+	case !c.IsInteractive():
 		return exit.WithRemedy(fmt.Errorf("%s is not admitted: its fingerprint is not confirmed", name), exit.Usage, withFingerprint)
 	}
 	return c.ask(ctx, found)
@@ -124,22 +124,20 @@ func (c *admitCommand) ask(ctx context.Context, found node.Found) error {
 func (c *admitCommand) printAdmitted(ctx context.Context, here site.Site, s ledger.Server) {
 	overview, err := here.Admissions(ctx)
 	w, waits := overview.Of(s.Operator)
-	if c.JSON {
-		c.Emit(messages.Admission{Server: serverJSON(s), Needed: w.Needed, Missing: operatorsJSON(w.Missing)})
-		return
-	}
-	c.Printf("admitted %s, fingerprint %s\n", visible.Name(s.Name), s.Fingerprint())
-	switch {
-	case err != nil:
-		c.Say("%v shows whose admission is still missing", remedy.Command{"network", "status"})
-	case waits && w.Lacking > 0:
-		c.Say("%s; the command is: %v", w.Text(), admitLine(w))
-	case waits:
-		c.Say("%s", w.Text())
-	case !overview.Following:
-		c.Say("no vault here follows its operators yet; an owner allows that with: %v",
-			remedy.Command{"vault", "change", "--absent-after", "30d", "--phrase-file", "KIT"})
-	}
+	c.Report(messages.Admission{Server: serverJSON(s), Needed: w.Needed, Missing: operatorsJSON(w.Missing)}, func() {
+		c.Printf("admitted %s, fingerprint %s\n", visible.Name(s.Name), s.Fingerprint())
+		switch {
+		case err != nil:
+			c.Say("%v shows whose admission is still missing", remedy.Command{"network", "status"})
+		case waits && w.Lacking > 0:
+			c.Say("%s; the command is: %v", w.Text(), admitLine(w))
+		case waits:
+			c.Say("%s", w.Text())
+		case !overview.Following:
+			c.Say("no vault here follows its operators yet; an owner allows that with: %v",
+				remedy.Command{"vault", "change", "--absent-after", "30d", "--phrase-file", "KIT"})
+		}
+	})
 }
 
 func (c *admitCommand) takeBack(here site.Site, ref string) error {
@@ -154,11 +152,9 @@ func (c *admitCommand) takeBack(here site.Site, ref string) error {
 	if err := admission.Withdraw(here.Dir, s.Operator); err != nil {
 		return err
 	}
-	if c.JSON {
-		c.Emit(messages.Admission{Server: serverJSON(s), Withdrawn: true, Missing: operatorsJSON(nil)})
-		return nil
-	}
-	c.Printf("withdrew the admission of %s\n", visible.Name(s.Name))
-	c.Say("a vault that has already taken it in keeps it, unless a quorum removes it from the network for good")
+	c.Report(messages.Admission{Server: serverJSON(s), Withdrawn: true, Missing: operatorsJSON(nil)}, func() {
+		c.Printf("withdrew the admission of %s\n", visible.Name(s.Name))
+		c.Say("a vault that has already taken it in keeps it, unless a quorum removes it from the network for good")
+	})
 	return nil
 }

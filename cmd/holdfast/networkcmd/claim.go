@@ -47,14 +47,10 @@ func networkClaim(a *cli.App) *cobra.Command {
 				}
 				return true, err
 			})
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case a.JSON:
-				a.Emit(claimMessage{self.Name, self.Fingerprint()})
-			default:
-				a.Printf("the vault is claimed for %s, fingerprint %s\n", self.Name, self.Fingerprint())
 			}
+			a.Reportf(claimMessage{self.Name, self.Fingerprint()}, "the vault is claimed for %s, fingerprint %s\n", self.Name, self.Fingerprint())
 			return nil
 		},
 	}

@@ -19,11 +19,7 @@ import (
 const createdKind, joinedKind = "network_created", "network_joined"
 
 func printEntered(a *cli.App, kind string, e site.Entered, o *offerFlags) {
-	if a.JSON {
-		a.Emit(enteredMessageOf(kind, e, o))
-	} else {
-		printSummary(a, kind, e, o)
-	}
+	a.Report(enteredMessageOf(kind, e, o), func() { printSummary(a, kind, e, o) })
 	if !e.Self.Operator {
 		return
 	}

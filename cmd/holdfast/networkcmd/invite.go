@@ -86,11 +86,8 @@ func termsOf(name string, merchant bool, quota, expires string) (t participants.
 }
 
 func printInvitation(a *cli.App, s site.Site, t participants.Terms, inv site.Invitation) {
-	if a.JSON {
-		a.Emit(messages.Invitation{Code: inv.Line, Name: t.Name, Merchant: t.Merchant, Quota: t.Quota, Expires: cli.Time(inv.Expires), Scope: string(inv.Scope)})
-	} else {
-		a.Printf("%s\n", inv.Line)
-	}
+	a.Reportf(messages.Invitation{Code: inv.Line, Name: t.Name, Merchant: t.Merchant, Quota: t.Quota, Expires: cli.Time(inv.Expires), Scope: string(inv.Scope)},
+		"%s\n", inv.Line)
 	switch {
 	case warnOfStoreScope(a, s, inv.Scope):
 	case inv.Scope == site.Machine:

@@ -108,14 +108,13 @@ func mendSudoUser(ctx context.Context, a *cli.App, e invitation.Envelope) (m mes
 }
 
 func printMended(a *cli.App, m messages.Mended) {
-	switch {
-	case a.JSON:
-		a.Emit(m)
-	case m.Node:
-		a.Printf("found %s of network %s; this machine's node, vaults and guardian now use its new address\n", m.Operator, m.Network)
-	default:
-		a.Printf("found %s of network %s; this machine's vaults and guardian now use its new address\n", m.Operator, m.Network)
-	}
+	a.Report(m, func() {
+		if m.Node {
+			a.Printf("found %s of network %s; this machine's node, vaults and guardian now use its new address\n", m.Operator, m.Network)
+		} else {
+			a.Printf("found %s of network %s; this machine's vaults and guardian now use its new address\n", m.Operator, m.Network)
+		}
+	})
 	if !m.Node && nodehost.Installed() && os.Geteuid() != 0 {
 		a.Say("for the package's node, run the command again with sudo")
 	}

@@ -88,7 +88,7 @@ func (o *offerFlags) read(ctx context.Context, a *cli.App, network string) (offe
 
 // readMail offers mail on a terminal, and tests it before anything is made. Typed answers that fail do not stop the command.
 func (o *offerFlags) readMail(ctx context.Context, a *cli.App) error {
-	asks := o.mail.Address == "" && !a.JSON && a.CanAsk()
+	asks := o.mail.Address == "" && a.IsInteractive()
 	if _, err := nodeconfig.ReadConfig(o.dir); asks && errors.Is(err, nodeconfig.ErrNoNode) {
 		if err := o.mail.Ask(ctx, a); err != nil {
 			return err

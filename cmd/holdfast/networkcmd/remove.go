@@ -65,30 +65,30 @@ func printVote(a *cli.App, v node.NetworkView, p network.Participant, cancelled 
 	if !m.Removed {
 		m.Needed, m.Lacking = l.Majority(), short.newcomers
 	}
-	switch {
-	case a.JSON:
-		a.Emit(m)
-	case m.Removed:
-		a.Printf("%s is removed: it can store no new data, and its vaults stay readable\n", p.Label)
-		if p.Operator {
-			a.Say("vaults that follow their operators let it go once a quorum of them has voted; in the others it stays a member until their owners replace it: %v",
-				remedy.Command{"vault", "change", "--follow-network", "--phrase-file", "KIT"})
+	a.Report(m, func() {
+		switch {
+		case m.Removed:
+			a.Printf("%s is removed: it can store no new data, and its vaults stay readable\n", p.Label)
+			if p.Operator {
+				a.Say("vaults that follow their operators let it go once a quorum of them has voted; in the others it stays a member until their owners replace it: %v",
+					remedy.Command{"vault", "change", "--follow-network", "--phrase-file", "KIT"})
+			}
+		case cancelled:
+			a.Printf("this operator does not vote to remove %s; %s\n", p.Label, tally(m.Votes, m.Needed))
+		case m.Votes >= m.Needed:
+			a.Printf("%s is not removed yet: it has enough votes, but not all nodes have answered\n", p.Label)
+			a.Say("the removal becomes final by itself once more than half of the operators answer: %v", remedy.Command{"network", "status"})
+		case p.Votes() && len(l.Operators()) == 2:
+			a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
+			a.Say("of two operators, neither can remove the other alone; invite a third first: %v", remedy.Command{"network", "invite", "NAME"})
+		case short.newcomers > 0:
+			a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
+			short.explain(a, p)
+		default:
+			a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
+			a.Say("ask %s to run: %v", prose.Plural(m.Needed-m.Votes, "more operator"), remedy.Command{"network", "remove", p.Fingerprint()})
 		}
-	case cancelled:
-		a.Printf("this operator does not vote to remove %s; %s\n", p.Label, tally(m.Votes, m.Needed))
-	case m.Votes >= m.Needed:
-		a.Printf("%s is not removed yet: it has enough votes, but not all nodes have answered\n", p.Label)
-		a.Say("the removal becomes final by itself once more than half of the operators answer: %v", remedy.Command{"network", "status"})
-	case p.Votes() && len(l.Operators()) == 2:
-		a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
-		a.Say("of two operators, neither can remove the other alone; invite a third first: %v", remedy.Command{"network", "invite", "NAME"})
-	case short.newcomers > 0:
-		a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
-		short.explain(a, p)
-	default:
-		a.Printf("%s is not removed yet: %s\n", p.Label, tally(m.Votes, m.Needed))
-		a.Say("ask %s to run: %v", prose.Plural(m.Needed-m.Votes, "more operator"), remedy.Command{"network", "remove", p.Fingerprint()})
-	}
+	})
 	votesInStore := !m.Removed && !cancelled && seats.IsNetwork(l.Name())
 	if votesInStore && seats.IsName(p.Name) && slices.Contains(short.silent, p.Label) {
 		a.Say("a vault whose other members are up need not wait; once its owner has voted too, this replaces %s: %v", p.Name, health.HintFollow())

@@ -24,7 +24,7 @@ func warnOfShutVaults(ctx context.Context, a *cli.App, inviter networkrpc.About)
 	const otherWays = "to give an existing operator another server, join with an invitation in its name and --operator FILE; to replace a server, run node move on it"
 	const afterLoss = "if this machine replaces one whose keys are lost, join all the same, because new vaults can store here"
 	a.Warn("%s cannot admit another operator beside the present ones without guardians, and would store nothing here; %s; %s", which, otherWays, afterLoss)
-	if a.JSON || !a.CanAsk() {
+	if !a.IsInteractive() {
 		return nil
 	}
 	answer, err := a.AskLine(ctx, "Join as a new operator all the same? [y/N]")

@@ -84,15 +84,13 @@ func (s *statusCommand) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.JSON {
-		s.Emit(statusMessageOf(l))
-	} else {
+	s.ReportFunc(func() cli.Message { return statusMessageOf(l) }, func() {
 		printVerdict(s.App, l.List.Name(), l.verdict)
 		printParticipants(s.App, l.Rows, l.List.Majority(), s.verbose)
 		printOwnServer(s.App, l.View)
 		c := netstatus.HeadcountOf(l.Rows)
 		printBackups(s.App, l.backups, c.Reachable() < c.Operators)
-	}
+	})
 	sayUnclaimed(s.App, l.List, l.Self)
 	if len(l.Bootstrap) == 0 {
 		return exit.WithRemedy(fmt.Errorf("no node of network %s answers, so this list may be out of date", l.List.Name()), exit.Network,

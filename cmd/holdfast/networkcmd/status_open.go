@@ -39,18 +39,18 @@ func (s *statusCommand) runOpen(ctx context.Context) error {
 	own := here.Server()
 	admissions, _ := node.ViewAdmissions(ctx, s.dir) // only a running node knows whom to ask
 	verdict = append(verdict, admissionFindings(admissions, own.Operator)...)
-	if s.JSON {
+	s.ReportFunc(func() cli.Message {
 		m := messageOf(networkLook{site.View{Rows: rows, Admissions: admissions}, v.Backups, verdict})
 		m.Network, m.Open = v.Name, true
-		s.Emit(m)
-	} else {
+		return m
+	}, func() {
 		printVerdict(s.App, v.Name+" (open)", verdict)
 		printOpenNodes(s.App, rows)
 		if v.HasNode {
 			printWrapped(s.App, "", "to be admitted, give other operators your key "+own.Operator.String()+" and your server's fingerprint "+own.Fingerprint())
 		}
 		printBackups(s.App, v.Backups, c.Reachable() < c.Operators)
-	}
+	})
 	if c.Reachable() == 0 {
 		return exit.WithRemedy(fmt.Errorf("no node of network %s answers", v.Name), exit.Network,
 			remedy.Stepf("check this machine's connection%v", remedy.Stepf(", and its node: %v", remedy.Command{"node", "status"}).OnlyIf(v.HasNode)))

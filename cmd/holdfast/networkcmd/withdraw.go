@@ -32,11 +32,7 @@ func withdrawInvitations(ctx context.Context, a *cli.App, dir, name string) erro
 	if err != nil {
 		return orderRefused(s, err)
 	}
-	if a.JSON {
-		a.Emit(withdrawalMessage{name, w.Count})
-	} else {
-		a.Printf("withdrew %s for %s\n", prose.Plural(w.Count, "invitation"), name)
-	}
+	a.Reportf(withdrawalMessage{name, w.Count}, "withdrew %s for %s\n", prose.Plural(w.Count, "invitation"), name)
 	for _, p := range w.SameName {
 		a.Warn("%s takes part already, by another invitation; to vote for its removal, run: %v", p.Name, remedy.Command{"network", "remove", p.Fingerprint()})
 	}

@@ -136,19 +136,11 @@ func (p drainDownTo) follow(ctx context.Context, since time.Time) error {
 }
 
 func (p drainDownTo) progress(d drain.PartialStatus) {
-	if p.JSON {
-		p.Emit(partialDrainMessage{d})
-		return
-	}
-	p.Say("%s", partialDrainText(d))
+	p.Report(partialDrainMessage{d}, func() { p.Say("%s", partialDrainText(d)) })
 }
 
 func (p drainDownTo) end(d drain.PartialStatus) error {
-	if p.JSON {
-		p.Emit(partialDrainMessage{d})
-	} else {
-		p.PrintSentence(partialDrainText(d) + "; the node stays in service")
-	}
+	p.Report(partialDrainMessage{d}, func() { p.PrintSentence(partialDrainText(d) + "; the node stays in service") })
 	switch short := d.Needed - d.Moved; {
 	case !d.Done:
 		p.Say("follow it with %v", remedy.Command{"node", "status"})

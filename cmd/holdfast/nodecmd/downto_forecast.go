@@ -19,39 +19,37 @@ func (forecastMessage) MessageType() string { return "node_drain_forecast" }
 
 // printForecast says how much can move, when its space returns, and what keeps the rest.
 func printForecast(a *cli.App, f drain.Forecast) {
-	if a.JSON {
-		a.Emit(forecastMessage{f})
-		return
-	}
-	size := func(bytes int64) string { return prose.Mark(f.Sampled, "about ") + prose.FormatSize(bytes) }
-	freed := f.Movable + f.Going
-	switch {
-	case f.Needed == 0:
-		a.PrintSentence(fmt.Sprintf("nothing has to move: apart from its trash, the node holds only %s", prose.FormatSize(f.Used)))
-		return
-	case f.Movable > 0:
-		a.PrintSentence(fmt.Sprintf("%s can move to %s, which leaves %s of %s here",
-			size(f.Movable), prose.Some(f.Takers), prose.FormatSize(max(f.Used-freed, 0)), prose.FormatSize(f.Used)))
-	case f.Going >= f.Needed:
-		a.PrintSentence("nothing more has to move")
-	default:
-		a.PrintSentence("nothing can move that would free space here")
-	}
-	if f.Going > 0 {
-		a.PrintSentence(size(f.Going) + " have moved already")
-	}
-	if freed > 0 {
-		a.PrintSentence(returnText(f))
-	}
-	for _, o := range f.Obstacles {
-		isGuard := o.Kind != drain.NoTaker
-		if isGuard || freed < f.Needed {
-			a.PrintSentence(size(o.Bytes) + " stay here: " + obstacleText(o))
+	a.Report(forecastMessage{f}, func() {
+		size := func(bytes int64) string { return prose.Mark(f.Sampled, "about ") + prose.FormatSize(bytes) }
+		freed := f.Movable + f.Going
+		switch {
+		case f.Needed == 0:
+			a.PrintSentence(fmt.Sprintf("nothing has to move: apart from its trash, the node holds only %s", prose.FormatSize(f.Used)))
+			return
+		case f.Movable > 0:
+			a.PrintSentence(fmt.Sprintf("%s can move to %s, which leaves %s of %s here",
+				size(f.Movable), prose.Some(f.Takers), prose.FormatSize(max(f.Used-freed, 0)), prose.FormatSize(f.Used)))
+		case f.Going >= f.Needed:
+			a.PrintSentence("nothing more has to move")
+		default:
+			a.PrintSentence("nothing can move that would free space here")
 		}
-	}
-	if len(f.Outdated) > 0 {
-		a.PrintSentence("members that are not upgraded: " + strings.Join(f.Outdated, ", "))
-	}
+		if f.Going > 0 {
+			a.PrintSentence(size(f.Going) + " have moved already")
+		}
+		if freed > 0 {
+			a.PrintSentence(returnText(f))
+		}
+		for _, o := range f.Obstacles {
+			isGuard := o.Kind != drain.NoTaker
+			if isGuard || freed < f.Needed {
+				a.PrintSentence(size(o.Bytes) + " stay here: " + obstacleText(o))
+			}
+		}
+		if len(f.Outdated) > 0 {
+			a.PrintSentence("members that are not upgraded: " + strings.Join(f.Outdated, ", "))
+		}
+	})
 }
 
 func returnText(f drain.Forecast) string {

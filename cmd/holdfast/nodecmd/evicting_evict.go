@@ -147,7 +147,7 @@ func (e *evictCommand) ask(ctx context.Context, vaults int) error {
 		question = "give up this node's shards of " + which + "?"
 	}
 	unchanged := errors.New("nothing was changed")
-	if !e.CanAsk() || e.JSON {
+	if !e.IsInteractive() {
 		return exit.WithRemedy(unchanged, exit.Usage, remedy.Stepf("to go on, run %v", e.again(e.vaults...).WithIf(e.confirm, "--confirm").With("--yes")))
 	}
 	answer, err := e.AskLine(ctx, question+" [y/N]")

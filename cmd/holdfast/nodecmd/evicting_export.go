@@ -114,17 +114,15 @@ func (e *exportCommand) check(set *disks.Set, vaults []ident.CID) error {
 }
 
 func (e *exportCommand) print(c disks.Copied) {
-	if e.JSON {
-		e.Emit(exportMessage{To: e.to, Files: c.Files, Bytes: c.Bytes, FilesSkipped: c.Skipped, FilesDamaged: c.Damaged})
-		return
-	}
-	e.Printf("copied %s (%s) to %s%s\n", prose.Plural(int(c.Files), "file"), prose.FormatSize(c.Bytes), cli.FileName(e.to),
-		prose.Mark(c.Skipped > 0, fmt.Sprintf("; %d were there already", c.Skipped)))
-	if c.Skipped > 0 {
-		e.Say("the files that were there were not checked; if you doubt that disk, export to a new folder")
-	}
-	e.Say("the copy is encrypted, and is only this node's part; ask the vault's other holders to export theirs")
-	e.Say("with all parts in that folder, the owner runs: %v", remedy.Command{"recover", "--offline", "--from", e.to, "--phrase-file", "KIT", "--target", "back"})
+	e.Report(exportMessage{To: e.to, Files: c.Files, Bytes: c.Bytes, FilesSkipped: c.Skipped, FilesDamaged: c.Damaged}, func() {
+		e.Printf("copied %s (%s) to %s%s\n", prose.Plural(int(c.Files), "file"), prose.FormatSize(c.Bytes), cli.FileName(e.to),
+			prose.Mark(c.Skipped > 0, fmt.Sprintf("; %d were there already", c.Skipped)))
+		if c.Skipped > 0 {
+			e.Say("the files that were there were not checked; if you doubt that disk, export to a new folder")
+		}
+		e.Say("the copy is encrypted, and is only this node's part; ask the vault's other holders to export theirs")
+		e.Say("with all parts in that folder, the owner runs: %v", remedy.Command{"recover", "--offline", "--from", e.to, "--phrase-file", "KIT", "--target", "back"})
+	})
 }
 
 // judge fails if the copy lacks anything that the node should have.

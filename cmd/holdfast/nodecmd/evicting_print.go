@@ -54,40 +54,38 @@ func (e *evictCommand) printFacts(vault ident.CID, o evict.Outcome, rows vaultRo
 		participant = owner.Label
 	}
 	newest, isOlder := rows.newestOf(vault.String())
-	if e.JSON {
-		e.Emit(evictFactsMessage{
-			Vault: vault.String(), Bytes: f.Stored, LastBackup: cli.TimeIfSet(f.LastBackup), Held: f.Held, Strict: f.Strict,
-			HeldUntil: cli.TimeIfSet(f.HeldUntil), Unread: f.Unread, Silent: prose.ListOf(f.Silent), Before: o.With, After: o.Without,
-			Participant: participant, Newest: newest.ID,
-		})
-		return
-	}
-	if vault != e.vaults[0] {
-		e.Printf("\n")
-	}
-	e.printRow("vault", vault.String())
-	if participant != "" {
-		e.printRow("owner", visible.Text(participant))
-	}
-	e.printRow("stored here", prose.FormatSize(f.Stored))
-	e.printRow("last backup", lastBackupText(f, o.Now))
-	if isOlder {
-		e.printRow("newer vault", backupwatch.ShortID(newest.ID)+" has a backup of "+dateText(newest.LastBackup))
-		e.printRow("", "only the owner knows whether that vault has this one's history")
-	}
-	e.printRow("holds", holdsText(f))
-	if o.With == nil {
-		e.printRow("margins", "unknown, since this node is no member; a member's node status shows them")
-	} else {
-		e.printRow("with you", o.With.String())
-		e.printRow("without you", o.Without.String())
-	}
-	if len(f.Silent) > 0 {
-		e.printRow("no answer", prose.Some(f.Silent)+", who may know a newer backup")
-	}
-	for _, r := range o.Heard {
-		e.printRow("also", heardText(r))
-	}
+	e.Report(evictFactsMessage{
+		Vault: vault.String(), Bytes: f.Stored, LastBackup: cli.TimeIfSet(f.LastBackup), Held: f.Held, Strict: f.Strict,
+		HeldUntil: cli.TimeIfSet(f.HeldUntil), Unread: f.Unread, Silent: prose.ListOf(f.Silent), Before: o.With, After: o.Without,
+		Participant: participant, Newest: newest.ID,
+	}, func() {
+		if vault != e.vaults[0] {
+			e.Printf("\n")
+		}
+		e.printRow("vault", vault.String())
+		if participant != "" {
+			e.printRow("owner", visible.Text(participant))
+		}
+		e.printRow("stored here", prose.FormatSize(f.Stored))
+		e.printRow("last backup", lastBackupText(f, o.Now))
+		if isOlder {
+			e.printRow("newer vault", backupwatch.ShortID(newest.ID)+" has a backup of "+dateText(newest.LastBackup))
+			e.printRow("", "only the owner knows whether that vault has this one's history")
+		}
+		e.printRow("holds", holdsText(f))
+		if o.With == nil {
+			e.printRow("margins", "unknown, since this node is no member; a member's node status shows them")
+		} else {
+			e.printRow("with you", o.With.String())
+			e.printRow("without you", o.Without.String())
+		}
+		if len(f.Silent) > 0 {
+			e.printRow("no answer", prose.Some(f.Silent)+", who may know a newer backup")
+		}
+		for _, r := range o.Heard {
+			e.printRow("also", heardText(r))
+		}
+	})
 }
 
 func (e *evictCommand) printRow(label, text string) {
@@ -166,33 +164,28 @@ func (e *evictCommand) printStages(all []evict.Outcome) {
 		}
 		e.printStage(o)
 	}
-	if e.JSON {
-		return
-	}
 	if len(due) > 0 {
-		e.Printf("next: %v\n", e.again(due...).With("--confirm"))
+		e.Annotatef("next: %v\n", e.again(due...).With("--confirm"))
 	}
 	if len(noticed) > 0 {
-		e.Printf("next: keep the node running, and after that day run:\n  %v\n", e.again(noticed...).With("--confirm"))
+		e.Annotatef("next: keep the node running, and after that day run:\n  %v\n", e.again(noticed...).With("--confirm"))
 	}
 	if len(evicted) > 0 {
-		e.Printf("to take the vault%s again:\n  %v\n", prose.Mark(len(evicted) > 1, "s"), e.again(evicted...).With("--cancel"))
+		e.Annotatef("to take the vault%s again:\n  %v\n", prose.Mark(len(evicted) > 1, "s"), e.again(evicted...).With("--cancel"))
 	}
 }
 
 func (e *evictCommand) printStage(o evict.Outcome) {
 	r := o.Record
-	if e.JSON {
-		e.Emit(stageMessage(r, o.Untold))
-		return
-	}
-	if len(e.vaults) > 1 {
-		e.Printf("vault %s\n", r.Vault)
-	}
-	e.PrintSentence(stageText(r, o.Now))
-	if len(o.Untold) > 0 && r.Stands() {
-		e.Warn("not told yet: %s; the node keeps trying, but tell them yourself too", prose.Some(o.Untold))
-	}
+	e.Report(stageMessage(r, o.Untold), func() {
+		if len(e.vaults) > 1 {
+			e.Printf("vault %s\n", r.Vault)
+		}
+		e.PrintSentence(stageText(r, o.Now))
+		if len(o.Untold) > 0 && r.Stands() {
+			e.Warn("not told yet: %s; the node keeps trying, but tell them yourself too", prose.Some(o.Untold))
+		}
+	})
 }
 
 func (e *evictCommand) list(ctx context.Context) error {
@@ -203,11 +196,7 @@ func (e *evictCommand) list(ctx context.Context) error {
 	listed := 0
 	show := func(m evictionMessage, text string) {
 		listed++
-		if e.JSON {
-			e.Emit(m)
-		} else {
-			e.Printf("vault %s\n  %s\n", m.Vault, text)
-		}
+		e.Reportf(m, "vault %s\n  %s\n", m.Vault, text)
 	}
 	for _, r := range o.Own {
 		if r.Stage != evict.StageWithdrawn {

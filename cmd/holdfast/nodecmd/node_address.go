@@ -41,11 +41,7 @@ func nodeAddress(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if a.JSON {
-				a.Emit(messages.NodeAddress{Line: at.Line, Addresses: at.Addrs})
-			} else {
-				a.Printf("%s\n", at.Line)
-			}
+			a.Reportf(messages.NodeAddress{Line: at.Line, Addresses: at.Addrs}, "%s\n", at.Line)
 			a.Say("the line names %s", strings.Join(at.Addrs, ", "))
 			if at.Unsure {
 				a.Say("if this machine's public address is not among them, look it up in the router, and run: %v", remedy.Command{"node", "address", "IP"})
@@ -96,14 +92,13 @@ func nodeHostName(a *cli.App) *cobra.Command {
 }
 
 func printHostName(ctx context.Context, a *cli.App, name string) {
-	switch {
-	case a.JSON:
-		a.Emit(hostNameMessage{name})
-	case name == "":
-		a.Printf("the node has no host name\n")
-	default:
-		a.Printf("the node's host name is %s\n", name)
-	}
+	a.Report(hostNameMessage{name}, func() {
+		if name == "" {
+			a.Printf("the node has no host name\n")
+		} else {
+			a.Printf("the node's host name is %s\n", name)
+		}
+	})
 	if name == "" {
 		return
 	}

@@ -61,11 +61,7 @@ func allowVault(a *cli.App, f allowFlags, arg string) error {
 		if err := policy.Disallow(f.dir, vault); err != nil {
 			return err
 		}
-		if a.JSON {
-			a.Emit(disallowMessage{Dir: f.dir, Vault: vault.String(), Removed: true})
-			return nil
-		}
-		a.Printf("vault %s is not on the node's list; its stored shards stay\n", vault)
+		a.Reportf(disallowMessage{Dir: f.dir, Vault: vault.String(), Removed: true}, "vault %s is not on the node's list; its stored shards stay\n", vault)
 		return nil
 	}
 	one := policy.Allowance{Vault: vault}
@@ -125,16 +121,14 @@ func listAllowed(a *cli.App, dir string) error {
 
 // printAllowed says what a vault gets; granted on all of the operator's nodes or here.
 func printAllowed(a *cli.App, one policy.Allowance, granted bool) {
-	if a.JSON {
-		a.Emit(allowMessage{Vault: one.Vault.String(), Quota: one.Quota, Grant: granted, Until: cli.TimeIfSet(one.Until)})
-		return
-	}
-	by, end := "", int64(0)
-	if granted {
-		by = ", by a grant"
-	}
-	if !one.Until.IsZero() {
-		end = one.Until.UnixMilli()
-	}
-	a.Printf("vault %s   %s%s%s\n", one.Vault, quotaText(one.Quota), endText(end), by)
+	a.Report(allowMessage{Vault: one.Vault.String(), Quota: one.Quota, Grant: granted, Until: cli.TimeIfSet(one.Until)}, func() {
+		by, end := "", int64(0)
+		if granted {
+			by = ", by a grant"
+		}
+		if !one.Until.IsZero() {
+			end = one.Until.UnixMilli()
+		}
+		a.Printf("vault %s   %s%s%s\n", one.Vault, quotaText(one.Quota), endText(end), by)
+	})
 }

@@ -48,13 +48,27 @@ func nodeCanStop(a *cli.App) *cobra.Command {
 var errCannotStop = errors.New("this node should not be stopped now")
 
 func PrintCanStop(a *cli.App, report drain.StopReport) error {
-	if a.JSON {
-		a.Emit(canStopMessage{report})
+	a.Report(canStopMessage{report}, func() { printStopObstacles(a, report) })
+	if !report.Can && report.Why == "" && len(report.CutsOff) > 0 {
+		return exit.WithRemedy(errCannotStop, exit.CannotStop, remedy.Stepf("ask another operator with an open port to relay, then run %v again", remedy.Command{"node", "can-stop"}))
 	}
-	for _, v := range report.Vaults {
-		if a.JSON {
-			continue
+	if !report.Can {
+		return exit.WithHint(errCannotStop, exit.CannotStop, cmp.Or(report.Why, a.Sprintf("wait until the other nodes are back or the missing shards are rebuilt, then run %v again; --without VAULT leaves out one that is abandoned",
+			remedy.Command{"node", "can-stop"})))
+	}
+	n := len(report.Vaults)
+	a.Annotate(func() {
+		if n == 0 && len(report.Without) == 0 {
+			a.Printf("the node can be stopped: it holds nothing and votes for nothing\n")
+		} else {
+			a.Printf("the node can be stopped: %s can do without it for a while%s\n", prose.Plural(n, "vault"), printWithout(a, report.Without))
 		}
+	})
+	return nil
+}
+
+func printStopObstacles(a *cli.App, report drain.StopReport) {
+	for _, v := range report.Vaults {
 		switch {
 		case v.Why != "":
 			a.Printf("vault %s: %s\n", v.Vault, v.Why)
@@ -65,26 +79,11 @@ func PrintCanStop(a *cli.App, report drain.StopReport) error {
 			a.Warn("vault %s: %s", v.Vault, v.Warning)
 		}
 	}
-	if len(report.CutsOff) > 0 && !a.JSON {
+	if len(report.CutsOff) > 0 {
 		spare := "no other node offers to relay"
 		if len(report.SpareRelays) > 0 {
 			spare = prose.Some(report.SpareRelays) + " could take over as a relay"
 		}
 		a.Printf("counted as stopped too, because this node is their only relay: %s; %s\n", prose.Some(report.CutsOff), spare)
 	}
-	if !report.Can && report.Why == "" && len(report.CutsOff) > 0 {
-		return exit.WithRemedy(errCannotStop, exit.CannotStop, remedy.Stepf("ask another operator with an open port to relay, then run %v again", remedy.Command{"node", "can-stop"}))
-	}
-	if !report.Can {
-		return exit.WithHint(errCannotStop, exit.CannotStop, cmp.Or(report.Why, a.Sprintf("wait until the other nodes are back or the missing shards are rebuilt, then run %v again; --without VAULT leaves out one that is abandoned",
-			remedy.Command{"node", "can-stop"})))
-	}
-	switch n := len(report.Vaults); {
-	case a.JSON:
-	case n == 0 && len(report.Without) == 0:
-		a.Printf("the node can be stopped: it holds nothing and votes for nothing\n")
-	default:
-		a.Printf("the node can be stopped: %s can do without it for a while%s\n", prose.Plural(n, "vault"), printWithout(a, report.Without))
-	}
-	return nil
 }

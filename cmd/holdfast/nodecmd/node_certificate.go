@@ -45,11 +45,8 @@ func nodeCertificate(a *cli.App) *cobra.Command {
 			}
 			taken := awaitCertificate(c.Context(), dir, cert)
 			expires := time.UnixMilli(cert.Expires)
-			if a.JSON {
-				a.Emit(certificateMessage{certificateFields: certificateFieldsOf(cert), Name: cert.Name, Dir: dir, Live: taken == nil})
-			} else {
-				a.Printf("node %s of operator %s has certificate %d, valid until %s\n", p2p.PeerID(cert.Node), cert.Name, cert.Serial, expires.Format(time.DateOnly))
-			}
+			a.Reportf(certificateMessage{certificateFields: certificateFieldsOf(cert), Name: cert.Name, Dir: dir, Live: taken == nil},
+				"node %s of operator %s has certificate %d, valid until %s\n", p2p.PeerID(cert.Node), cert.Name, cert.Serial, expires.Format(time.DateOnly))
 			sayTaken(a, taken)
 			return nil
 		},
@@ -70,7 +67,7 @@ func sayTaken(a *cli.App, taken error) {
 		a.Say("%v", hintStart())
 	case taken != nil:
 		a.Warn("the running node does not use the certificate yet; next: %v", remedy.Command{"node", "status"})
-	case !a.JSON:
-		a.Printf("the running node already uses it\n")
+	default:
+		a.Annotatef("the running node already uses it\n")
 	}
 }

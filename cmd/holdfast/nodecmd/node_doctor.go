@@ -68,9 +68,7 @@ func PrintFindings(a *cli.App, found []node.Finding) error {
 	for i, f := range found {
 		found[i] = f.With(stepOf(f.Remedy, f.Hint).Each(a.Hints.Complete))
 	}
-	if a.JSON {
-		a.Emit(doctorMessage{Result: worst, Checks: found})
-	}
+	a.Record(doctorMessage{Result: worst, Checks: found})
 	for _, f := range found {
 		thisnode.PrintDiagnosis(a, f)
 	}

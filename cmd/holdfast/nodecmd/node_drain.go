@@ -80,15 +80,13 @@ func cancelDrain(ctx context.Context, a *cli.App, dir string) error {
 	if err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(drainCancelledMessage{Dir: dir, Cancelled: true, Live: live})
-		return nil
-	}
-	if live {
-		a.Printf("the drain is cancelled; the node accepts new shards again\n")
-	} else {
-		a.Printf("the drain is cancelled; the node is not running, or has not answered\n")
-	}
+	a.Report(drainCancelledMessage{Dir: dir, Cancelled: true, Live: live}, func() {
+		if live {
+			a.Printf("the drain is cancelled; the node accepts new shards again\n")
+		} else {
+			a.Printf("the drain is cancelled; the node is not running, or has not answered\n")
+		}
+	})
 	return nil
 }
 
@@ -125,9 +123,8 @@ func printDraining(a *cli.App, last string, d drain.Status) string {
 			text = "draining: " + d.Waits
 		}
 	}
-	if a.JSON && text != last {
-		a.Emit(drainProgressMessage{Stage: "drain", ShardsLeft: d.Shards, BytesLeft: d.Bytes, Shards: d.Of, Waits: d.Waits})
-		return text
+	if text != last {
+		a.Record(drainProgressMessage{Stage: "drain", ShardsLeft: d.Shards, BytesLeft: d.Bytes, Shards: d.Of, Waits: d.Waits})
 	}
 	return sayOnce(a, last, text)
 }
@@ -144,12 +141,10 @@ var errUnsafeToWipe = errors.New("not safe to wipe")
 
 // endUnconfirmed ends a drain that has its receipt, although not every shard is known to have another holder.
 func endUnconfirmed(a *cli.App, d drain.Status) error {
-	if a.JSON {
-		a.Emit(drainMessage{d})
-	} else {
+	a.Report(drainMessage{d}, func() {
 		a.Printf("the members count no shard here%s; receipt %s\n", printWithout(a, d.Without), d.Receipt)
 		printVoting(a, d)
-	}
+	})
 	return exit.WithHint(errUnsafeToWipe, exit.CannotStop, d.Waits)
 }
 
@@ -161,24 +156,22 @@ func printVoting(a *cli.App, d drain.Status) {
 }
 
 func printDrained(a *cli.App, dir string, d drain.Status) error {
-	if a.JSON {
-		a.Emit(drainMessage{d})
-		return nil
-	}
-	if !d.Done {
-		a.Printf("the node is draining: %d shards are left here, %s\n", d.Shards, prose.FormatSize(d.Bytes))
-		if d.Waits != "" {
-			a.Say("%s", d.Waits)
+	a.Report(drainMessage{d}, func() {
+		if !d.Done {
+			a.Printf("the node is draining: %d shards are left here, %s\n", d.Shards, prose.FormatSize(d.Bytes))
+			if d.Waits != "" {
+				a.Say("%s", d.Waits)
+			}
+			a.Say("follow it with %v; --cancel stops it", remedy.Command{"node", "status"})
+			return
 		}
-		a.Say("follow it with %v; --cancel stops it", remedy.Command{"node", "status"})
-		return nil
-	}
-	apart := printWithout(a, d.Without)
-	a.Printf("drained: no needed shard is left here%s; receipt %s\n", apart, d.Receipt)
-	printVoting(a, d)
-	if d.Voting == 0 {
-		a.Printf("safe to stop and to wipe%s\n", apart)
-	}
+		apart := printWithout(a, d.Without)
+		a.Printf("drained: no needed shard is left here%s; receipt %s\n", apart, d.Receipt)
+		printVoting(a, d)
+		if d.Voting == 0 {
+			a.Printf("safe to stop and to wipe%s\n", apart)
+		}
+	})
 	return nil
 }
 
@@ -196,27 +189,27 @@ func verifyDrain(a *cli.App, path string) error {
 }
 
 func printDrainReceipt(a *cli.App, r drain.Receipt) {
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		vaults := []string{}
 		for _, v := range r.Vaults {
 			vaults = append(vaults, v.Vault)
 		}
-		a.Emit(drainReceiptMessage{
+		return drainReceiptMessage{
 			Node: r.Node, Operator: r.Operator, Since: cli.Time(r.Since), Time: cli.Time(r.Time),
 			Vaults: vaults, Unconfirmed: r.Unconfirmed, Without: prose.ListOf(r.Without),
-		})
-		return
-	}
-	if r.Unconfirmed > 0 {
-		a.Say("the node noted that no other holder confirmed %d of its shards", r.Unconfirmed)
-	}
-	apart := printWithout(a, r.Without)
-	if len(r.Vaults) == 0 {
-		a.Printf("node %s says that it held nothing of any vault on %s%s\n", r.Node, r.Time.Format(time.RFC3339), apart)
-		return
-	}
-	a.Printf("node %s held nothing on %s, confirmed by a quorum of the members of each of %s%s\n", r.Node, r.Time.Format(time.RFC3339), prose.Plural(len(r.Vaults), "vault"), apart)
-	for _, v := range r.Vaults {
-		a.Printf("vault %s\n", v.Vault)
-	}
+		}
+	}, func() {
+		if r.Unconfirmed > 0 {
+			a.Say("the node noted that no other holder confirmed %d of its shards", r.Unconfirmed)
+		}
+		apart := printWithout(a, r.Without)
+		if len(r.Vaults) == 0 {
+			a.Printf("node %s says that it held nothing of any vault on %s%s\n", r.Node, r.Time.Format(time.RFC3339), apart)
+			return
+		}
+		a.Printf("node %s held nothing on %s, confirmed by a quorum of the members of each of %s%s\n", r.Node, r.Time.Format(time.RFC3339), prose.Plural(len(r.Vaults), "vault"), apart)
+		for _, v := range r.Vaults {
+			a.Printf("vault %s\n", v.Vault)
+		}
+	})
 }

@@ -136,18 +136,16 @@ func initNode(a *cli.App, dir, operator string, config nodeconfig.Config) error 
 	}
 	warnLoopback(a, config)
 	id := p2p.PeerID(cert.Node)
-	if a.JSON {
-		a.Emit(initMessage{
-			Dir: dir, Node: cert.Node.String(), PeerID: id, Operator: cert.Operator.String(),
-			Network: cert.Network, Zone: cert.Zone, Capacity: config.Capacity, Expires: cli.Time(time.UnixMilli(cert.Expires)),
-		})
-		return nil
-	}
-	a.Printf("node %s of operator %s in network %s, offering %s\n", id, name, cert.Network, prose.FormatSize(config.Capacity))
-	if config.Router != "" {
-		a.Say("the node asks the router to forward its port, by UPnP or NAT-PMP; if that fails, forward the port of %s to this machine yourself", strings.Join(config.Listen, ", "))
-	}
-	a.Say("next: %v, or %v in the foreground; then %v says whether others can dial the node",
-		remedy.Command{"node", "service", "install"}, remedy.Command{"node", "run"}, remedy.Command{"node", "status"})
+	a.Report(initMessage{
+		Dir: dir, Node: cert.Node.String(), PeerID: id, Operator: cert.Operator.String(),
+		Network: cert.Network, Zone: cert.Zone, Capacity: config.Capacity, Expires: cli.Time(time.UnixMilli(cert.Expires)),
+	}, func() {
+		a.Printf("node %s of operator %s in network %s, offering %s\n", id, name, cert.Network, prose.FormatSize(config.Capacity))
+		if config.Router != "" {
+			a.Say("the node asks the router to forward its port, by UPnP or NAT-PMP; if that fails, forward the port of %s to this machine yourself", strings.Join(config.Listen, ", "))
+		}
+		a.Say("next: %v, or %v in the foreground; then %v says whether others can dial the node",
+			remedy.Command{"node", "service", "install"}, remedy.Command{"node", "run"}, remedy.Command{"node", "status"})
+	})
 	return nil
 }

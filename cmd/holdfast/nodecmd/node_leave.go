@@ -116,39 +116,41 @@ func (r *leaveReport) progress(ctx context.Context, d drain.Status) bool {
 	changed, overdue := !slices.Equal(before, r.last), r.overdue(ctx, d)
 	switch {
 	case !changed && overdue == nil:
-	case r.JSON:
-		waits := strings.Join(slices.Concat(r.last, overdue), "; ")
-		r.Emit(drainProgressMessage{Stage: "drain", ShardsLeft: d.Shards, BytesLeft: d.Bytes, Shards: d.Of, Waits: waits})
 	default:
-		if before == nil {
-			r.Say("the node is leaving; keep it running until this command says that it is safe to switch off")
-			r.sayNotice(d)
-		}
-		for _, line := range slices.Concat(r.last, overdue) {
-			if !slices.Contains(before, line) {
-				r.Say("%s", line)
+		r.ReportFunc(func() cli.Message {
+			waits := strings.Join(slices.Concat(r.last, overdue), "; ")
+			return drainProgressMessage{Stage: "drain", ShardsLeft: d.Shards, BytesLeft: d.Bytes, Shards: d.Of, Waits: waits}
+		}, func() {
+			if before == nil {
+				r.Say("the node is leaving; keep it running until this command says that it is safe to switch off")
+				r.sayNotice(d)
 			}
-		}
+			for _, line := range slices.Concat(r.last, overdue) {
+				if !slices.Contains(before, line) {
+					r.Say("%s", line)
+				}
+			}
+		})
 	}
 	return changed
 }
 
 func (r *leaveReport) end(ctx context.Context, d drain.Status) error {
-	switch overdue := r.overdue(ctx, d); {
-	case r.JSON:
-		r.Emit(leaveMessage{d.Left(), prose.ListOf(awaited(d, r.owners, leaving.OwnObstacle(r.dir))), d, cli.Time(d.Since.Add(r.notice)), prose.ListOf(overdue)})
-	case d.Left():
-		r.Printf("safe to switch off: no vault needs this node any more%s; receipt %s\n", printWithout(r.App, d.Without), d.Receipt)
-		r.Say("next: %v, which stops the node; then its disks can be wiped", remedy.Command{"node", "service", "remove"})
-	default:
-		r.Printf("the node is leaving, and must keep running for now\n")
-		for _, line := range slices.Concat(awaited(d, r.owners, leaving.OwnObstacle(r.dir)), overdue) {
-			r.Printf("%s\n", line)
+	overdue := r.overdue(ctx, d)
+	r.Report(leaveMessage{d.Left(), prose.ListOf(awaited(d, r.owners, leaving.OwnObstacle(r.dir))), d, cli.Time(d.Since.Add(r.notice)), prose.ListOf(overdue)}, func() {
+		if d.Left() {
+			r.Printf("safe to switch off: no vault needs this node any more%s; receipt %s\n", printWithout(r.App, d.Without), d.Receipt)
+			r.Say("next: %v, which stops the node; then its disks can be wiped", remedy.Command{"node", "service", "remove"})
+		} else {
+			r.Printf("the node is leaving, and must keep running for now\n")
+			for _, line := range slices.Concat(awaited(d, r.owners, leaving.OwnObstacle(r.dir)), overdue) {
+				r.Printf("%s\n", line)
+			}
+			if r.sayNotice(d); overdue == nil {
+				r.Say("next: %v, which waits until the node can be switched off", remedy.Command{"node", "leave"})
+			}
 		}
-		if r.sayNotice(d); overdue == nil {
-			r.Say("next: %v, which waits until the node can be switched off", remedy.Command{"node", "leave"})
-		}
-	}
+	})
 	return nil
 }
 

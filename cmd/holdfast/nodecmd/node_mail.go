@@ -68,7 +68,7 @@ func setMail(ctx context.Context, a *cli.App, dir string, m *thisnode.Mail, off 
 		return nodeconfig.WriteConfig(dir, c)
 	}
 	if m.Address == "" && len(c.Notify.Mail) == 0 {
-		if !a.JSON && a.CanAsk() {
+		if a.IsInteractive() {
 			err = m.Ask(ctx, a)
 		}
 		if err != nil || m.Address == "" {
@@ -90,11 +90,8 @@ func reportMail(ctx context.Context, a *cli.App, dir string, off bool) {
 	if err == nil {
 		_, err = restartService(ctx, dir, os.Geteuid() != 0)
 	}
-	if a.JSON {
-		a.Emit(nodeMailMessage{Dir: dir, Guardians: !off, Live: err == nil})
-	} else {
-		a.Printf("mail to guardians is %s%s\n", map[bool]string{true: "off", false: "on"}[off], prose.Mark(err != nil, " from the node's next start"))
-	}
+	a.Reportf(nodeMailMessage{Dir: dir, Guardians: !off, Live: err == nil},
+		"mail to guardians is %s%s\n", map[bool]string{true: "off", false: "on"}[off], prose.Mark(err != nil, " from the node's next start"))
 	if err != nil && !errors.Is(err, node.ErrNotRunning) {
 		a.Warn("%v; %v", err, exit.Explain(err).Hint)
 	}

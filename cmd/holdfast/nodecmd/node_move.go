@@ -118,17 +118,15 @@ func (m *moveFlags) cancelMove(ctx context.Context, a *cli.App) error {
 
 // endStep prints a step's verdict, some notes and the next command, to which it adds no flag of this machine.
 func endStep(a *cli.App, m moveMessage, verdict string, notes ...string) {
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	a.PrintSentence(verdict)
-	for _, note := range notes {
-		a.Say("%s", note)
-	}
-	if !a.Quiet {
-		a.Tell("holdfast: next: " + m.Next)
-	}
+	a.Report(m, func() {
+		a.PrintSentence(verdict)
+		for _, note := range notes {
+			a.Say("%s", note)
+		}
+		if !a.Quiet {
+			a.Tell("holdfast: next: " + m.Next)
+		}
+	})
 }
 
 // explainMove gives each refusal of a move its next step.

@@ -38,12 +38,10 @@ func nodePause(a *cli.App) *cobra.Command {
 				return err
 			}
 			live := node.Await(c.Context(), dir, takenWithin, func(s node.Status) bool { return s.State == node.StateAway || s.State == node.StatePaused }) == nil
-			if a.JSON {
-				a.Emit(pauseMessage{Dir: dir, Until: cli.Time(end), Reason: reason, Live: live})
-				return nil
-			}
-			a.Printf("the node is announced as away until %s\n", end.Format(time.RFC3339))
-			sayLive(a, live, a.Sprintf("you can stop it now; %v checks first whether other nodes are down", remedy.Command{"node", "can-stop"}))
+			a.Report(pauseMessage{Dir: dir, Until: cli.Time(end), Reason: reason, Live: live}, func() {
+				a.Printf("the node is announced as away until %s\n", end.Format(time.RFC3339))
+				sayLive(a, live, a.Sprintf("you can stop it now; %v checks first whether other nodes are down", remedy.Command{"node", "can-stop"}))
+			})
 			return nil
 		},
 	}
@@ -68,11 +66,9 @@ func backFromPause(ctx context.Context, a *cli.App, dir string) error {
 		return err
 	}
 	live := node.Await(ctx, dir, takenWithin, func(s node.Status) bool { return s.State != node.StateAway }) == nil
-	if a.JSON {
-		a.Emit(resumeMessage{Dir: dir, Live: live})
-		return nil
-	}
-	a.Printf("the node is announced as back\n")
-	sayLive(a, live, a.Sprintf("nothing to do: %v", remedy.Command{"node", "status"}))
+	a.Report(resumeMessage{Dir: dir, Live: live}, func() {
+		a.Printf("the node is announced as back\n")
+		sayLive(a, live, a.Sprintf("nothing to do: %v", remedy.Command{"node", "status"}))
+	})
 	return nil
 }

@@ -78,13 +78,11 @@ func requestCertificate(a *cli.App, dir, out string) error {
 	if err := cli.ReplaceKind(out, text); err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(requestMessage{Dir: dir, Node: r.Node.String(), PeerID: p2p.PeerID(r.Node), Network: r.Network, Zone: r.Zone, Serial: r.Serial, File: out})
-		return nil
-	}
-	a.Printf("node %s asks for certificate %d in network %s, zone %s\n", p2p.PeerID(r.Node), r.Serial+1, r.Network, r.Zone)
-	a.Say("take %s to the machine with the operator's key: %v",
-		out, remedy.Command{"operator", "certify", out, "--key", "FILE", "--out", "node.cert"}.With(lifeFlag(dir)...))
+	a.Report(requestMessage{Dir: dir, Node: r.Node.String(), PeerID: p2p.PeerID(r.Node), Network: r.Network, Zone: r.Zone, Serial: r.Serial, File: out}, func() {
+		a.Printf("node %s asks for certificate %d in network %s, zone %s\n", p2p.PeerID(r.Node), r.Serial+1, r.Network, r.Zone)
+		a.Say("take %s to the machine with the operator's key: %v",
+			out, remedy.Command{"operator", "certify", out, "--key", "FILE", "--out", "node.cert"}.With(lifeFlag(dir)...))
+	})
 	return nil
 }
 

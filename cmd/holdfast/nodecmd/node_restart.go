@@ -43,14 +43,10 @@ func nodeRestart(a *cli.App) *cobra.Command {
 				return err
 			}
 			s, err := restartService(c.Context(), dir, user)
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case a.JSON:
-				a.Emit(restartedMessage{Dir: dir, Version: s.Version, PID: s.PID})
-			default:
-				a.Printf("the node runs again: %s\n", s.Version)
 			}
+			a.Reportf(restartedMessage{Dir: dir, Version: s.Version, PID: s.PID}, "the node runs again: %s\n", s.Version)
 			return nil
 		},
 	}

@@ -49,14 +49,12 @@ func nodeResume(a *cli.App) *cobra.Command {
 			}
 			warnNewVote(a)
 			thisnode.WarnOfOldMachine(a, dir)
-			if a.JSON {
-				a.Emit(newVolumeMessage{Dir: dir, Node: cert.Node.String(), Serial: cert.Serial})
-				return nil
-			}
-			a.Printf("node %s has a new, empty volume and a new vote key (certificate %d)\n", p2p.PeerID(cert.Node), cert.Serial)
-			a.Say("on a new machine, the node may know only old addresses; run \"node address\" on another node, and give its line to this one: %v",
-				remedy.Command{"network", "mend", "LINE"})
-			a.Say("%v", hintStart())
+			a.Report(newVolumeMessage{Dir: dir, Node: cert.Node.String(), Serial: cert.Serial}, func() {
+				a.Printf("node %s has a new, empty volume and a new vote key (certificate %d)\n", p2p.PeerID(cert.Node), cert.Serial)
+				a.Say("on a new machine, the node may know only old addresses; run \"node address\" on another node, and give its line to this one: %v",
+					remedy.Command{"network", "mend", "LINE"})
+				a.Say("%v", hintStart())
+			})
 			return nil
 		},
 	}

@@ -87,10 +87,8 @@ func saveKeys(ctx context.Context, a *cli.App, s site.Site, file, operatorFile s
 		return exit.WithHint(err, exit.Usage, "name a new file, such as "+saved.Cert.Name+".keys on a USB stick")
 	case err != nil || file == "-":
 		return exit.Unreadable(err)
-	case a.JSON:
-		a.Emit(keysSavedMessage{File: file, Node: saved.Cert.Node.String()})
 	default:
-		a.Printf("the keys of %s's node are saved in %s\n", saved.Cert.Name, cli.FileName(file))
+		a.Reportf(keysSavedMessage{File: file, Node: saved.Cert.Node.String()}, "the keys of %s's node are saved in %s\n", saved.Cert.Name, cli.FileName(file))
 	}
 	a.Say("the file is secret: lock it away in another building, and not with a guardian")
 	if operatorFile == s.OperatorKey() {
@@ -140,16 +138,14 @@ func rebuildNode(ctx context.Context, a *cli.App, dir, file string) error {
 	if !r.Again {
 		warnNewVote(a)
 	}
-	switch {
-	case a.JSON:
-		a.Emit(newVolumeMessage{Dir: dir, Node: r.Cert.Node.String(), Serial: r.Cert.Serial})
-		return nil
-	case r.Again:
-		a.Printf("the node of %s is already in %s, and stays as it is\n", r.Cert.Name, cli.FileName(dir))
-		a.Say("next: %v", remedy.Command{"node", "doctor"})
-	default:
+	a.Report(newVolumeMessage{Dir: dir, Node: r.Cert.Node.String(), Serial: r.Cert.Serial}, func() {
+		if r.Again {
+			a.Printf("the node of %s is already in %s, and stays as it is\n", r.Cert.Name, cli.FileName(dir))
+			a.Say("next: %v", remedy.Command{"node", "doctor"})
+			return
+		}
 		a.Printf("the node of %s is rebuilt in %s\n", r.Cert.Name, cli.FileName(dir))
 		a.Say("%v", hintStart())
-	}
+	})
 	return nil
 }

@@ -24,14 +24,12 @@ func nodeScrub(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if a.JSON {
-				a.Emit(scrubMessage{s})
-				return nil
-			}
-			printScrub(a, s)
-			if now {
-				a.Say("the scrub runs in the background; %v shows its progress", remedy.Command{"node", "scrub"})
-			}
+			a.Report(scrubMessage{s}, func() {
+				printScrub(a, s)
+				if now {
+					a.Say("the scrub runs in the background; %v shows its progress", remedy.Command{"node", "scrub"})
+				}
+			})
 			return nil
 		},
 	}

@@ -76,13 +76,11 @@ func installService(ctx context.Context, a *cli.App, dir string, f unattended.Fl
 	if err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(serviceMessage{Dir: dir, Unit: r.Name, Scheduler: string(r.Scheduler), Log: r.Log, Lasting: r.Lasting})
-		return nil
-	}
-	a.Printf("the node runs as service %s (%s)\n", r.Name, r.Scheduler)
-	a.Say("%s", r.Log)
-	a.Say("next: %v", remedy.Command{"node", "status"})
+	a.Report(serviceMessage{Dir: dir, Unit: r.Name, Scheduler: string(r.Scheduler), Log: r.Log, Lasting: r.Lasting}, func() {
+		a.Printf("the node runs as service %s (%s)\n", r.Name, r.Scheduler)
+		a.Say("%s", r.Log)
+		a.Say("next: %v", remedy.Command{"node", "status"})
+	})
 	return nil
 }
 
@@ -94,11 +92,11 @@ func printService(a *cli.App, dir string, f unattended.Flags) error {
 	if err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(serviceMessage{Dir: dir, Unit: s.Name, Scheduler: string(f.Scheduler), Log: f.Scheduler.ServiceLog(s.Service), DryRun: true})
-	} else if s.Provided && f.Scheduler == timer.Systemd {
-		a.Printf("would turn on the existing unit %s\n", s.Name)
-	}
+	a.Report(serviceMessage{Dir: dir, Unit: s.Name, Scheduler: string(f.Scheduler), Log: f.Scheduler.ServiceLog(s.Service), DryRun: true}, func() {
+		if s.Provided && f.Scheduler == timer.Systemd {
+			a.Printf("would turn on the existing unit %s\n", s.Name)
+		}
+	})
 	unattended.SayDry(a)
 	return nil
 }
@@ -138,15 +136,15 @@ func removeService(ctx context.Context, a *cli.App, dir string, user, dry bool) 
 		}
 		unattended.RemoveProgramCopy(s)
 	}
-	switch {
-	case a.JSON:
-		a.Emit(serviceRemovedMessage{Dir: dir, Unit: s.Name, Found: len(found) > 0, DryRun: dry})
-	case len(found) == 0:
-		a.Printf("no service is installed for %s\n", cli.FileName(dir))
-	case dry:
-		a.Printf("would stop the node and remove service %s\n", s.Name)
-	default:
-		a.Printf("stopped the node and removed service %s; keys and shards stay in %s\n", s.Name, cli.FileName(dir))
-	}
+	a.Report(serviceRemovedMessage{Dir: dir, Unit: s.Name, Found: len(found) > 0, DryRun: dry}, func() {
+		switch {
+		case len(found) == 0:
+			a.Printf("no service is installed for %s\n", cli.FileName(dir))
+		case dry:
+			a.Printf("would stop the node and remove service %s\n", s.Name)
+		default:
+			a.Printf("stopped the node and removed service %s; keys and shards stay in %s\n", s.Name, cli.FileName(dir))
+		}
+	})
 	return nil
 }

@@ -31,14 +31,12 @@ func nodeStatus(a *cli.App) *cobra.Command {
 				return err
 			}
 			keys := site.Site{Dir: dir}.KeysState()
-			if a.JSON {
-				a.Emit(statusMessage{s, keys})
-				return nil
-			}
-			PrintNode(a, s)
-			if note := keysNote(keys); note != "" {
-				a.Printf("note: %s; save them on a USB stick: %v\n", note, thisnode.HintSaveKeys())
-			}
+			a.Report(statusMessage{s, keys}, func() {
+				PrintNode(a, s)
+				if note := keysNote(keys); note != "" {
+					a.Printf("note: %s; save them on a USB stick: %v\n", note, thisnode.HintSaveKeys())
+				}
+			})
 			return nil
 		},
 	}

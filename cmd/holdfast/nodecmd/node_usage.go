@@ -124,21 +124,20 @@ func printUsage(a *cli.App, reports iter.Seq2[node.UsageReport, error], vaults v
 		for r, err := range reports {
 			failed = errors.Join(failed, err)
 			lines := usageLines(r, vaults)
-			if !a.JSON && !asCSV {
-				vaults.olderBelowNewest(lines)
+			if !asCSV {
+				a.Annotate(func() { vaults.olderBelowNewest(lines) })
 			}
 			for i, line := range lines {
-				switch {
-				case a.JSON:
-					a.Emit(line)
-				case asCSV:
-					printUsageRecord(a, line)
-				default:
-					if i == 0 {
-						printUsageHeading(a, r, rows > 0)
+				a.Report(line, func() {
+					if asCSV {
+						printUsageRecord(a, line)
+					} else {
+						if i == 0 {
+							printUsageHeading(a, r, rows > 0)
+						}
+						printUsageRow(a, line)
 					}
-					printUsageRow(a, line)
-				}
+				})
 				rows++
 			}
 		}

@@ -161,21 +161,19 @@ func changeVolume(ctx context.Context, a *cli.App, dir string, ch nodeconfig.Vol
 }
 
 func ShowVolumes(a *cli.App, all []volume.Status) {
-	if a.JSON {
-		a.Emit(volumesMessage{all})
-		return
-	}
-	a.Printf("%-12s %10s %10s %10s %10s %8s  %-9s %s\n", "volume", "size", "used", "trash", "free", "shards", "state", "path")
-	for _, v := range all {
-		a.Printf("%-12s %10s %10s %10s %10s %8d  %-9s %s\n",
-			v.Name, prose.FormatSize(v.Capacity), prose.FormatSize(v.Used), prose.FormatSize(v.Trash), prose.FormatSize(v.Free), v.Shards, v.State, v.Path)
-		if v.Reason != "" {
-			a.Printf("%-12s %s\n", "", v.Reason)
+	a.Report(volumesMessage{all}, func() {
+		a.Printf("%-12s %10s %10s %10s %10s %8s  %-9s %s\n", "volume", "size", "used", "trash", "free", "shards", "state", "path")
+		for _, v := range all {
+			a.Printf("%-12s %10s %10s %10s %10s %8d  %-9s %s\n",
+				v.Name, prose.FormatSize(v.Capacity), prose.FormatSize(v.Used), prose.FormatSize(v.Trash), prose.FormatSize(v.Free), v.Shards, v.State, v.Path)
+			if v.Reason != "" {
+				a.Printf("%-12s %s\n", "", v.Reason)
+			}
+			if v.Fault != "" {
+				a.Printf("%-12s takes nothing new: %s\n", "", v.Fault)
+			}
 		}
-		if v.Fault != "" {
-			a.Printf("%-12s takes nothing new: %s\n", "", v.Fault)
-		}
-	}
+	})
 }
 
 // parseOffer reads how much of a disk is offered.

@@ -42,13 +42,11 @@ func operatorInit(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if a.JSON {
-				a.Emit(operatorMessage{Name: name, Operator: key.Public().String(), KeyFile: file})
-				return nil
-			}
-			a.Printf("operator %s %s\n", name, key.Public())
-			a.Say("wrote %s: keep it secret and keep a copy; next: %v",
-				file, remedy.Command{"node", "init", "--operator", file, "--capacity", "SIZE", "--listen", "ADDR", "--bootstrap", "ADDR"})
+			a.Report(operatorMessage{Name: name, Operator: key.Public().String(), KeyFile: file}, func() {
+				a.Printf("operator %s %s\n", name, key.Public())
+				a.Say("wrote %s: keep it secret and keep a copy; next: %v",
+					file, remedy.Command{"node", "init", "--operator", file, "--capacity", "SIZE", "--listen", "ADDR", "--bootstrap", "ADDR"})
+			})
 			return nil
 		},
 	}

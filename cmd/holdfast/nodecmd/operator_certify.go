@@ -113,10 +113,8 @@ func recertify(ctx context.Context, a *cli.App, f certifyFlags) error {
 // Certified prints a new certificate.
 func Certified(a *cli.App, cert ledger.NodeCertificate, place certificatePlace) {
 	expires := time.UnixMilli(cert.Expires)
-	if a.JSON {
-		a.Emit(certifiedMessage{certificateFieldsOf(cert), cert.Network, place})
-		return
-	}
-	a.Printf("node %s has certificate %d, valid until %s\n", p2p.PeerID(cert.Node), cert.Serial, expires.Format(time.DateOnly))
-	a.Printf("operator %s   network %s   zone %s\n", cert.Name, cert.Network, cert.Zone)
+	a.Report(certifiedMessage{certificateFieldsOf(cert), cert.Network, place}, func() {
+		a.Printf("node %s has certificate %d, valid until %s\n", p2p.PeerID(cert.Node), cert.Serial, expires.Format(time.DateOnly))
+		a.Printf("operator %s   network %s   zone %s\n", cert.Name, cert.Network, cert.Zone)
+	})
 }

@@ -66,16 +66,16 @@ func grantVault(a *cli.App, g ledger.VaultGrant, key, out string) error {
 	if err := cli.ReplaceKind(out, text); err != nil {
 		return err
 	}
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := grantMessage{Operator: operator.Public().String(), Vault: g.Vault.String(), Quota: g.Quota, File: out}
 		if g.Expires != 0 {
 			m.Until = new(cli.Time(ledger.Time(g.Expires)))
 		}
-		a.Emit(m)
-		return nil
-	}
-	a.Printf("operator %s gives vault %s %s on each node%s\n", name, g.Vault, quotaText(g.Quota), endText(g.Expires))
-	a.Say("next, on each node: %v", remedy.Command{"node", "allow", "--grant", out})
+		return m
+	}, func() {
+		a.Printf("operator %s gives vault %s %s on each node%s\n", name, g.Vault, quotaText(g.Quota), endText(g.Expires))
+		a.Say("next, on each node: %v", remedy.Command{"node", "allow", "--grant", out})
+	})
 	return nil
 }
 

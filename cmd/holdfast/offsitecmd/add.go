@@ -217,14 +217,11 @@ func (a *adding) keepsKey(c offsite.Config, at remote.Address) bool {
 	})
 }
 
-// paragraph writes what a person must read before the question. A program that asks for JSON gets it on standard error.
+// paragraph writes what a person must read before the question.
 func (a *adding) paragraph(text string) {
-	if a.JSON {
-		a.Say("%s", text)
-		return
-	}
+
 	for _, line := range prose.Fold(text, "", cli.DefaultWidth-1) {
-		a.Printf("%s\n", line)
+		a.Annotatef("%s\n", line)
 	}
 }
 
@@ -288,7 +285,7 @@ func (a *adding) consent(ctx context.Context, t *offsite.Trial) error {
 	if given || a.dryRun {
 		return nil
 	}
-	if !a.CanAsk() || a.JSON {
+	if !a.IsInteractive() {
 		what := prose.Mark(t.Record.Locked, "locks need") + prose.Mark(!t.Record.Locked, "a copy without locks needs")
 		return exit.WithHint(fmt.Errorf("nothing was added: %s your consent", what), exit.Usage, hint)
 	}
@@ -309,41 +306,39 @@ func (a *adding) tellAdded(c offsite.Config, t *offsite.Trial) {
 	if !t.Known || newAddress {
 		a.tellCalls(r.Address)
 	}
-	if a.JSON {
-		a.Emit(messages.OffsiteAdded{ID: r.ID, Address: r.Address.String(), Name: r.FriendName(), Locked: r.Locked, Known: t.Known, KitLines: lines})
-		return
-	}
-	if t.IsRenamed() {
-		a.paragraph("The copy at your friend is now called " + r.FriendName() + ".")
-	}
-	switch isFriend := r.Address.IsFriend(); {
-	case isFriend && newAddress:
-		a.paragraph("The copy at " + r.Place() + " has a new address" + prose.Mark(newKey, " and a new key") + ". What is there stays.")
-	case isFriend && newKey:
-		a.paragraph("The copy at " + r.Place() + " has a new key. What is there stays.")
-		return
-	case t.IsRenamed():
-		return
-	case t.Known:
-		a.Printf("%s is a copy of this vault already.\n", heading(a.App, r.Settings))
-		return
-	case isFriend:
-		a.tellName(r)
-	}
-	a.Printf("\nAdd these lines to your recovery kit:\n\n")
-	for _, line := range lines {
-		a.Printf("  %s\n", line)
-	}
-	a.Printf("\n")
-	if len(renewed) > 0 {
-		a.paragraph(a.Sprintf("The kit's files on this machine name the copy now. To print them again: %v", remedy.Command{"vault", "paper"}))
-	} else if slices.Contains(keptkit.NotOnPaper(c.Home, c.Profile).Copies, r.Address.String()) {
-		a.paragraph(a.Sprintf("When the paper has them, run: %v", remedy.Command{"vault", "paper", "--noted"}))
-	}
-	if r.Locked && r.Address.IsBucket() {
-		a.paragraph("Keep the provider's login off this machine. An intruder can stop the renewals and fake the status, so run this each week on another machine:")
-		a.Printf("\n  %v\n\n", remedy.Command{"offsite", "check", r.Address.String(), "--vault", fmt.Sprintf("%.16s", c.Profile.Vault.Hex())})
-	}
+	a.Report(messages.OffsiteAdded{ID: r.ID, Address: r.Address.String(), Name: r.FriendName(), Locked: r.Locked, Known: t.Known, KitLines: lines}, func() {
+		if t.IsRenamed() {
+			a.paragraph("The copy at your friend is now called " + r.FriendName() + ".")
+		}
+		switch isFriend := r.Address.IsFriend(); {
+		case isFriend && newAddress:
+			a.paragraph("The copy at " + r.Place() + " has a new address" + prose.Mark(newKey, " and a new key") + ". What is there stays.")
+		case isFriend && newKey:
+			a.paragraph("The copy at " + r.Place() + " has a new key. What is there stays.")
+			return
+		case t.IsRenamed():
+			return
+		case t.Known:
+			a.Printf("%s is a copy of this vault already.\n", heading(a.App, r.Settings))
+			return
+		case isFriend:
+			a.tellName(r)
+		}
+		a.Printf("\nAdd these lines to your recovery kit:\n\n")
+		for _, line := range lines {
+			a.Printf("  %s\n", line)
+		}
+		a.Printf("\n")
+		if len(renewed) > 0 {
+			a.paragraph(a.Sprintf("The kit's files on this machine name the copy now. To print them again: %v", remedy.Command{"vault", "paper"}))
+		} else if slices.Contains(keptkit.NotOnPaper(c.Home, c.Profile).Copies, r.Address.String()) {
+			a.paragraph(a.Sprintf("When the paper has them, run: %v", remedy.Command{"vault", "paper", "--noted"}))
+		}
+		if r.Locked && r.Address.IsBucket() {
+			a.paragraph("Keep the provider's login off this machine. An intruder can stop the renewals and fake the status, so run this each week on another machine:")
+			a.Printf("\n  %v\n\n", remedy.Command{"offsite", "check", r.Address.String(), "--vault", fmt.Sprintf("%.16s", c.Profile.Vault.Hex())})
+		}
+	})
 }
 
 // kitLines have no key. Anyone who finds the paper could otherwise reach the data too.

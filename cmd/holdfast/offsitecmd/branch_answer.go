@@ -65,7 +65,7 @@ func (a *answering) waysToKeep() remedy.Plan {
 }
 
 func (a *answering) printAnswers() {
-	if a.JSON || a.Quiet {
+	if !a.ShowsStatus() {
 		return
 	}
 	a.Tell(a.Sprintf("The vault lacks these. An intruder's backups look like your own, so check their times, or restore one: %v",

@@ -212,31 +212,29 @@ type checkMessage struct {
 func (checkMessage) MessageType() string { return "offsite_check" }
 
 func (k *checking) tell(r offsite.Report, troubles []string, now time.Time) {
-	if k.JSON {
-		k.Emit(checkMessage{
-			r.Vault.String(), len(troubles) == 0, troubles, r.Snapshots, r.Deleted, cli.TimeIfSet(r.Newest), r.Objects, r.Bytes,
-			r.Missing, r.Sampled, r.Damaged, r.Foreign, r.Unlocked, cli.TimeIfSet(r.LockedUntil),
-		})
-		return
-	}
-	locks := "not locked, so not safe from root"
-	if r.Unlocked == 0 && r.LockedUntil.After(now) {
-		locks = "locked until " + health.Date(r.LockedUntil, now)
-	}
-	if len(troubles) == 0 {
-		k.Printf("The copy of vault %.8s is sound; %s.\n", r.Vault.Hex(), locks)
-	} else {
-		k.Printf("The copy of vault %.8s NEEDS ATTENTION:\n", r.Vault.Hex())
-	}
-	for _, trouble := range troubles {
-		k.Printf("  - %s\n", trouble)
-	}
-	if !r.Newest.IsZero() {
-		k.Printf("  the newest backup arrived at %s\n", health.Moment(r.Newest, now))
-	}
-	if r.Idle.After(r.Newest) {
-		k.Printf("  the gateway had no new writes at %s\n", health.Moment(r.Idle, now))
-	}
-	k.Printf("  %s%s\n", prose.Plural(r.Snapshots, "snapshot"), prose.Mark(r.Deleted > 0, fmt.Sprintf("; %d more were deleted in the last 60 days", r.Deleted)))
-	k.Printf("  %s in %s, of which %d were sampled\n", prose.FormatSize(r.Bytes), prose.Plural(int(r.Objects), "object"), r.Sampled)
+	k.Report(checkMessage{
+		r.Vault.String(), len(troubles) == 0, troubles, r.Snapshots, r.Deleted, cli.TimeIfSet(r.Newest), r.Objects, r.Bytes,
+		r.Missing, r.Sampled, r.Damaged, r.Foreign, r.Unlocked, cli.TimeIfSet(r.LockedUntil),
+	}, func() {
+		locks := "not locked, so not safe from root"
+		if r.Unlocked == 0 && r.LockedUntil.After(now) {
+			locks = "locked until " + health.Date(r.LockedUntil, now)
+		}
+		if len(troubles) == 0 {
+			k.Printf("The copy of vault %.8s is sound; %s.\n", r.Vault.Hex(), locks)
+		} else {
+			k.Printf("The copy of vault %.8s NEEDS ATTENTION:\n", r.Vault.Hex())
+		}
+		for _, trouble := range troubles {
+			k.Printf("  - %s\n", trouble)
+		}
+		if !r.Newest.IsZero() {
+			k.Printf("  the newest backup arrived at %s\n", health.Moment(r.Newest, now))
+		}
+		if r.Idle.After(r.Newest) {
+			k.Printf("  the gateway had no new writes at %s\n", health.Moment(r.Idle, now))
+		}
+		k.Printf("  %s%s\n", prose.Plural(r.Snapshots, "snapshot"), prose.Mark(r.Deleted > 0, fmt.Sprintf("; %d more were deleted in the last 60 days", r.Deleted)))
+		k.Printf("  %s in %s, of which %d were sampled\n", prose.FormatSize(r.Bytes), prose.Plural(int(r.Objects), "object"), r.Sampled)
+	})
 }

@@ -68,11 +68,7 @@ func (r *running) freeNow(ctx context.Context, records []destination.Record) err
 }
 
 func (r *running) confirmSurplus(ctx context.Context, record destination.Record, s offsite.Surplus) error {
-	if r.JSON {
-		r.Emit(surplusMessageOf(record, s))
-	} else {
-		r.printSurplus(record, s)
-	}
+	r.Report(surplusMessageOf(record, s), func() { r.printSurplus(record, s) })
 	for _, v := range s.Vaults {
 		if v.Goes && v.ID == r.config.MovedFrom.Vault && !v.IsCarried(r.config.MovedFrom) {
 			r.Warn("the move has not carried everything, so the copy of vault %.8s may have data that exists nowhere else", v.ID.Hex())

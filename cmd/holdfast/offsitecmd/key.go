@@ -37,7 +37,7 @@ func (f keyFile) read(ctx context.Context, a *cli.App, at remote.Address) (key r
 	default:
 		key, err = remote.FindCredentials(at, string(f), os.Getenv)
 	}
-	if err != nil && f == "" && a.CanAsk() && !a.JSON {
+	if err != nil && f == "" && a.IsInteractive() {
 		if key, err = fromcopy.AskKey(ctx, a); err != nil {
 			return key, err
 		}

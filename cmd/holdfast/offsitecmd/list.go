@@ -78,20 +78,18 @@ func list(a *cli.App) error {
 		a.Say("this vault has no off-site copy; to add one: %v", health.HintOffsite())
 	}
 	for _, r := range records {
-		if a.JSON {
-			a.Emit(messageOf(r, now))
-			continue
-		}
-		a.Printf("%.*s  %s\n", shortID, r.ID, heading(a, r.Settings))
-		for _, line := range details(r, c, now) {
-			a.PrintFolded("    ", "  "+line)
-		}
-		for _, one := range concerns {
-			if one.Key == r.ID {
-				a.PrintFolded("    ", "  "+cmp.Or(prose.Mark(one.NeedsPerson(), "ALARM"), "note")+": "+one.Subject)
-				a.PrintFolded("    ", "  next: "+a.Sprintf("%v", one.Plan()))
+		a.Report(messageOf(r, now), func() {
+			a.Printf("%.*s  %s\n", shortID, r.ID, heading(a, r.Settings))
+			for _, line := range details(r, c, now) {
+				a.PrintFolded("    ", "  "+line)
 			}
-		}
+			for _, one := range concerns {
+				if one.Key == r.ID {
+					a.PrintFolded("    ", "  "+cmp.Or(prose.Mark(one.NeedsPerson(), "ALARM"), "note")+": "+one.Subject)
+					a.PrintFolded("    ", "  next: "+a.Sprintf("%v", one.Plan()))
+				}
+			}
+		})
 	}
 	return err
 }

@@ -66,18 +66,16 @@ func remove(ctx context.Context, a *cli.App, which string) error {
 }
 
 func tellRemoved(a *cli.App, h local.Home, r destination.Record) {
-	if a.JSON {
-		a.Emit(removedMessage{r.ID, r.Address.String(), cli.TimeIfSet(r.LongestLock)})
-		return
-	}
-	if r.Address.IsFriend() {
-		a.PrintFolded("", a.Sprintf("%s is no longer updated. %v", heading(a, r.Settings), spaceText(r, destination.KnownIn(h), a.Clock())))
-		return
-	}
-	a.PrintFolded("", r.Address.String()+" is no longer updated. Its data stays there until you delete it.")
-	if now := a.Clock(); r.LongestLock.After(now) {
-		a.PrintFolded("", "Its last lock ends on "+health.Date(r.LongestLock, now)+".")
-	}
+	a.Report(removedMessage{r.ID, r.Address.String(), cli.TimeIfSet(r.LongestLock)}, func() {
+		if r.Address.IsFriend() {
+			a.PrintFolded("", a.Sprintf("%s is no longer updated. %v", heading(a, r.Settings), spaceText(r, destination.KnownIn(h), a.Clock())))
+			return
+		}
+		a.PrintFolded("", r.Address.String()+" is no longer updated. Its data stays there until you delete it.")
+		if now := a.Clock(); r.LongestLock.After(now) {
+			a.PrintFolded("", "Its last lock ends on "+health.Date(r.LongestLock, now)+".")
+		}
+	})
 }
 
 // spaceText says what becomes of the space at a friend. His command to end it names no copy, so it is advised only

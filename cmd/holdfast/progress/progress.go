@@ -82,7 +82,7 @@ func (p *Bar) Close() {
 	}
 	p.Stop()
 	p.Wait.Wait()
-	if !p.App.Quiet && !p.App.JSON && cli.Terminal(p.App.Err) {
+	if p.App.ShowsStatus() && cli.Terminal(p.App.Err) {
 		p.draw()
 	}
 }

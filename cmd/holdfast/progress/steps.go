@@ -14,7 +14,7 @@ const stepsAfter = 2 * time.Second
 // WithSteps returns a context whose long steps each show a bar while they run. Status messages count bytes, so
 // there are none for steps in JSON.
 func WithSteps(ctx context.Context, a *cli.App) context.Context {
-	if a.JSON || a.Quiet {
+	if !a.ShowsStatus() {
 		return ctx
 	}
 	return steps.With(ctx, func(s *steps.Step) func() { return showStep(ctx, a, s) })

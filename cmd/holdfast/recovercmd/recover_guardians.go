@@ -83,7 +83,7 @@ func (f *recoverFlags) secrets(ctx context.Context, a *cli.App) (access.Secrets,
 		case len(got)+open < needed:
 			return s, exit.WithRemedy(cli.Waiting{Err: fmt.Errorf("the shares of %d guardians are needed, and the command names only %d", needed, len(got)+open)}, exit.Forbidden,
 				remedy.Stepf("ask another guardian to run %v; then run the same command with one more --guardian", remedy.Command{"guardian", "assist"}))
-		case !guarding.Asks(a):
+		case !a.IsInteractive():
 			return s, exit.WithHint(cli.Waiting{Err: fmt.Errorf("%d of %d shares have arrived", len(got), needed)}, exit.Forbidden,
 				"when the guardians have confirmed the words, run the same command again")
 		case first:
@@ -109,12 +109,14 @@ func request(ctx context.Context, a *cli.App, m invite.Machine, lines []invitati
 			failed = errors.Join(failed, fmt.Errorf("--guardian, number %d: %w", i+1, err))
 			continue
 		case !r.Arrived && asked[i].Words != "":
-		case a.JSON:
-			a.Emit(shareRequestMessage{r.Guardian, r.Vault, r.Words, r.Needed, r.Arrived})
-		case r.Arrived:
-			a.Say("the share of %s has arrived", visible.Name(r.Guardian))
 		default:
-			a.Printf("read these words to %s by telephone: %s\n", visible.Name(r.Guardian), r.Words)
+			a.Report(shareRequestMessage{r.Guardian, r.Vault, r.Words, r.Needed, r.Arrived}, func() {
+				if r.Arrived {
+					a.Say("the share of %s has arrived", visible.Name(r.Guardian))
+				} else {
+					a.Printf("read these words to %s by telephone: %s\n", visible.Name(r.Guardian), r.Words)
+				}
+			})
 		}
 		asked[i] = r
 	}

@@ -174,9 +174,7 @@ func (d *deadDisks) toInspect(ctx context.Context, f offlineFlags) (recoverable,
 }
 
 func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {
-	if !d.JSON {
-		d.Printf("%s: %s\n", restorecmd.Whose(snap), snaps.SourceText(snap))
-	}
+	d.Annotatef("%s: %s\n", restorecmd.Whose(snap), snaps.SourceText(snap))
 	d.tellProof(ctx, snap, sub)
 	var passed atomic.Int64
 	how := offline.Inspection{ReadData: readData, Passed: func(n int64) { passed.Add(n) }}
@@ -195,21 +193,16 @@ func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub stri
 
 // printTally adds the counts to a message that says what was inspected.
 func (d *deadDisks) printTally(m inspectedMessage, t offline.Tally) {
-	if !d.JSON {
-		d.Printf("  %s seen, %s; incomplete: %s, %s\n", prose.Plural(int(t.Files), "file"), prose.FormatSize(t.Bytes), prose.Plural(int(t.LostFiles), "file"), prose.Plural(int(t.LostDirs), "folder"))
-		return
-	}
 	m.TotalFiles, m.TotalBytes, m.FilesMissing, m.DirsMissing, m.BytesMissing = t.Files, t.Bytes, t.LostFiles, t.LostDirs, t.MissingBytes
-	d.Emit(m)
+	d.Reportf(m, "  %s seen, %s; incomplete: %s, %s\n", prose.Plural(int(t.Files), "file"), prose.FormatSize(t.Bytes), prose.Plural(int(t.LostFiles), "file"), prose.Plural(int(t.LostDirs), "folder"))
 }
 
 func (d *deadDisks) printLoss(snapshotID string, l offline.Loss) {
-	switch {
-	case d.JSON:
-		d.Emit(missingMessage{Path: cli.PathOf(l.Path), SnapshotID: snapshotID, Type: l.Type, Size: l.Size, BytesMissing: l.Missing})
-	case l.Type == snapshot.Dir:
-		d.Printf("  %s: cannot be listed; all of it is missing\n", cli.FileName(l.Path))
-	default:
-		d.Printf("  %s: lacks %s of %s\n", cli.FileName(l.Path), prose.FormatSize(l.Missing), prose.FormatSize(l.Size))
-	}
+	d.Report(missingMessage{Path: cli.PathOf(l.Path), SnapshotID: snapshotID, Type: l.Type, Size: l.Size, BytesMissing: l.Missing}, func() {
+		if l.Type == snapshot.Dir {
+			d.Printf("  %s: cannot be listed; all of it is missing\n", cli.FileName(l.Path))
+		} else {
+			d.Printf("  %s: lacks %s of %s\n", cli.FileName(l.Path), prose.FormatSize(l.Missing), prose.FormatSize(l.Size))
+		}
+	})
 }

@@ -35,15 +35,14 @@ func (p *plan) printNext(last []messages.NextStep) {
 		return
 	}
 	for _, step := range slices.Concat(p.steps, last) {
-		switch {
-		case p.JSON:
-			p.Emit(step)
-		case !p.Quiet:
-			p.Tell(step.Text)
-			if step.Command != "" {
-				cli.Writef(p.Err, "  %s\n", step.Command) // in one line, to be copied
+		p.Report(step, func() {
+			if !p.Quiet {
+				p.Tell(step.Text)
+				if step.Command != "" {
+					cli.Writef(p.Err, "  %s\n", step.Command) // in one line, to be copied
+				}
 			}
-		}
+		})
 	}
 }
 

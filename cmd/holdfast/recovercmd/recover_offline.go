@@ -298,9 +298,7 @@ func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, a
 	if err != nil {
 		return err
 	}
-	if !r.JSON {
-		r.Printf("%s\n", restorecmd.Whose(snap))
-	}
+	r.Annotatef("%s\n", restorecmd.Whose(snap))
 	d.tellProof(ctx, snap, sub)
 	ref, _ := snaps.SplitRef(arg)
 	if ref == catalog.Latest {

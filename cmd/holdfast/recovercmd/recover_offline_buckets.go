@@ -75,17 +75,12 @@ func (d *deadDisks) listBuckets(ctx context.Context, at time.Time, kinds datakin
 		}
 	}
 	for _, b := range all {
-		if d.JSON {
-			d.Emit(diskBucketMessage{Name: b.Name, Objects: b.Objects, Bytes: b.Bytes, Device: t.Commit.Device, Time: cli.Time(t.Time), Complete: t.Doubt == nil})
-		} else {
-			d.Printf("bucket %s: %s, %s\n", b.Name, prose.Plural(int(b.Objects), "object"), prose.FormatSize(b.Bytes))
-		}
+		d.Reportf(diskBucketMessage{Name: b.Name, Objects: b.Objects, Bytes: b.Bytes, Device: t.Commit.Device, Time: cli.Time(t.Time), Complete: t.Doubt == nil},
+			"bucket %s: %s, %s\n", b.Name, prose.Plural(int(b.Objects), "object"), prose.FormatSize(b.Bytes))
 	}
 	if len(all) > 0 {
 		d.listRoots(ctx, t)
-	}
-	if len(all) > 0 && !d.JSON {
-		d.Printf("%s\n", lastWrite(t))
+		d.Annotatef("%s\n", lastWrite(t))
 	}
 	if err != nil && !errors.Is(err, tablestore.ErrNoTable) {
 		d.Warn("%v", err)
@@ -105,9 +100,7 @@ func (d *deadDisks) withBucket(ctx context.Context, f offlineFlags, use func(*of
 	t, err := d.openTable(ctx, f.bucket, f.time)
 	if err == nil {
 		defer t.Close()
-		if !d.JSON {
-			d.Printf("%s\n", lastWrite(t))
-		}
+		d.Annotatef("%s\n", lastWrite(t))
 		if err = d.fetchBucket(ctx, t, f); err == nil {
 			err = use(t)
 		}

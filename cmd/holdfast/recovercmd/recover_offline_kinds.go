@@ -39,9 +39,7 @@ func (d *deadDisks) tellKinds(snapshots int, withObjects bool) {
 	}
 	d.EmitKinds(r)
 	for _, line := range r.Omissions() {
-		if !d.JSON {
-			d.Warn("%s", line)
-		}
+		d.Annotate(func() { d.Warn("%s", line) })
 	}
 }
 
@@ -133,11 +131,7 @@ func (d *deadDisks) restoreObjects(ctx context.Context, target string) error {
 		m.Missing = append(m.Missing, id.String())
 		d.Warn("not restored: object %s: %v", id, w.Failed[id])
 	}
-	if d.JSON {
-		d.Emit(m)
-	} else {
-		d.Printf("restored %s, %s to %s\n", datakind.Objects.Count(w.Objects), prose.FormatSize(w.Bytes), cli.FileName(target))
-	}
+	d.Reportf(m, "restored %s, %s to %s\n", datakind.Objects.Count(w.Objects), prose.FormatSize(w.Bytes), cli.FileName(target))
 	unknown := slices.ContainsFunc(d.Listed(), func(s offline.Snapshot) bool { return !s.Open && !s.Released })
 	if c, _ := d.Newest(ctx); unknown || len(c.AfterGap) > 0 || d.signsOfLoss(c).Any() { // only an interruption fails it
 		d.Warn("these disks show signs of snapshots that cannot be read, which may have more objects")

@@ -25,14 +25,12 @@ import (
 // PrintFindings says what the disks have, and why they may not show the newest snapshot.
 func (d *deadDisks) printFindings() {
 	f := d.Findings
-	if d.JSON {
-		d.Emit(disksMessage{
-			Vault: d.ID.String(), Volumes: len(d.set.Volumes), Ledgers: f.Ledgers, Members: f.Members,
-			ShardFiles: f.ShardFiles, Segments: f.Segments, Snapshots: len(d.Listed()), EntriesDamaged: f.Damaged,
-			EntriesAbsent: f.Gaps, SegmentsUnexplained: f.Unexplained, SegmentsUnclaimed: f.Unclaimed, SnapshotsForeign: f.Foreign,
-			HasBuckets: d.HasBuckets(),
-		})
-	} else {
+	d.Report(disksMessage{
+		Vault: d.ID.String(), Volumes: len(d.set.Volumes), Ledgers: f.Ledgers, Members: f.Members,
+		ShardFiles: f.ShardFiles, Segments: f.Segments, Snapshots: len(d.Listed()), EntriesDamaged: f.Damaged,
+		EntriesAbsent: f.Gaps, SegmentsUnexplained: f.Unexplained, SegmentsUnclaimed: f.Unclaimed, SnapshotsForeign: f.Foreign,
+		HasBuckets: d.HasBuckets(),
+	}, func() {
 		content := prose.Plural(len(d.Listed()), "snapshot")
 		if d.HasBuckets() {
 			content += ", and buckets"
@@ -41,7 +39,7 @@ func (d *deadDisks) printFindings() {
 			content = fmt.Sprintf("%s, %d with its ledger: %s, %s", prose.Plural(len(d.set.Volumes), "volume"), f.Ledgers, prose.Plural(f.ShardFiles, "shard file"), content)
 		}
 		d.Printf("vault %s\n%s\n", d.ID, content)
-	}
+	})
 	switch {
 	case f.Members == 0:
 		d.Warn("%s", d.ErrTerms("no copy of the first rules is intact: the keys come from a damaged or later one, and no certificate can be verified",
@@ -75,11 +73,8 @@ func (d *deadDisks) printFindings() {
 }
 
 func (d *deadDisks) printCopied(c disks.Copied, dir string) {
-	if d.JSON {
-		d.Emit(copiedMessage{Files: c.Files, Bytes: c.Bytes, FilesSkipped: c.Skipped, FilesDamaged: c.Damaged})
-		return
-	}
-	d.Printf("copied %s, %s to %s; %d were there already, %d could not be read whole\n", prose.Plural(int(c.Files), "file"), prose.FormatSize(c.Bytes), cli.FileName(dir), c.Skipped, c.Damaged)
+	d.Reportf(copiedMessage{Files: c.Files, Bytes: c.Bytes, FilesSkipped: c.Skipped, FilesDamaged: c.Damaged},
+		"copied %s, %s to %s; %d were there already, %d could not be read whole\n", prose.Plural(int(c.Files), "file"), prose.FormatSize(c.Bytes), cli.FileName(dir), c.Skipped, c.Damaged)
 }
 
 // doubt says why a snapshot is not as good as a certified one; it is empty if it is.
@@ -115,21 +110,21 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 	examiner := d.Examiner()
 	for _, s := range d.Listed() {
 		s.Snapshot = examiner.Marked(ctx, s.Snapshot)
-		if !d.JSON {
+		d.ReportFunc(func() cli.Message {
+			m := diskSnapshotMessage{Message: snaps.MessageOf(s.Snapshot), Proof: string(s.Proof), Released: s.Released, Abandoned: s.Abandoned, Revoked: s.Revoked}
+			if m.Height = s.Height; d.offsite != nil {
+				m.Uploaded = cli.TimeIfSet(d.offsite.Uploaded(s.Link.CID))
+			}
+			m.Branch = prose.Mark(s.Branch.Defined(), s.Branch.Hex())
+			return m
+		}, func() {
 			snaps.PrintSnapshot(d.App, s.Snapshot)
 			for _, text := range []string{doubt(s, d.OutTerms), d.uploadOf(s)} {
 				if text != "" {
 					d.Printf("          %s\n", text)
 				}
 			}
-			continue
-		}
-		m := diskSnapshotMessage{Message: snaps.MessageOf(s.Snapshot), Proof: string(s.Proof), Released: s.Released, Abandoned: s.Abandoned, Revoked: s.Revoked}
-		if m.Height = s.Height; d.offsite != nil {
-			m.Uploaded = cli.TimeIfSet(d.offsite.Uploaded(s.Link.CID))
-		}
-		m.Branch = prose.Mark(s.Branch.Defined(), s.Branch.Hex())
-		d.Emit(m)
+		})
 	}
 	kinds := d.listedKinds()
 	d.listBuckets(ctx, at, kinds)
@@ -165,19 +160,17 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 // printEarlier names the incomplete snapshots, and for each an earlier one that seems whole, with the command that takes it.
 func (d *deadDisks) printEarlier(ctx context.Context, incomplete []catalog.Snapshot) {
 	for _, snap := range incomplete {
-		if !d.JSON {
-			d.Printf("incomplete: snapshot %.8s of host %s, %s\n", snap.ID(), snap.Info.Host, snaps.SourceText(snap))
-		}
+		d.Annotatef("incomplete: snapshot %.8s of host %s, %s\n", snap.ID(), snap.Info.Host, snaps.SourceText(snap))
 		s, ok := d.Earlier(ctx, snap)
-		switch {
-		case ok && d.JSON:
-			d.Emit(earlierMessage{SnapshotID: s.ID(), InsteadOf: snap.ID(), Time: cli.Time(s.When())})
-		case ok:
+		if !ok {
+			continue
+		}
+		d.Report(earlierMessage{SnapshotID: s.ID(), InsteadOf: snap.ID(), Time: cli.Time(s.When())}, func() {
 			d.Printf("  the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", s.ID(), typed.FormatTime(s.When()), s.ID())
 			if command := commandFor(d.Args, s.ID()[:8]); command != "" {
 				d.Printf("  run: %s\n", command)
 			}
-		}
+		})
 	}
 }
 
@@ -211,34 +204,34 @@ func bestOf(h offline.Help) string {
 }
 
 func (d *deadDisks) printHelp(h offline.Help) {
-	if d.JSON {
+	d.ReportFunc(func() cli.Message {
 		m := neededMessage{Segments: h.Segments, Shards: h.Shards, Operators: []neededOperator{}}
 		for _, o := range h.Operators {
 			m.Operators = append(m.Operators, neededOperator{Name: o.Name, Operator: o.Key.String(), Segments: o.Segments, Given: o.Given})
 		}
-		d.Emit(m)
-		return
-	}
-	if d.OutHidesNetwork() && areSeats(h) {
+		return m
+	}, func() {
+		if d.OutHidesNetwork() && areSeats(h) {
+			if h.Segments > 0 {
+				d.Printf("some data has too few pieces on these disks\n")
+			}
+			return
+		}
 		if h.Segments > 0 {
-			d.Printf("some data has too few pieces on these disks\n")
+			d.Printf("too few shards: %s; each needs at most %d more\n", prose.Plural(h.Segments, "segment"), h.Shards)
 		}
-		return
-	}
-	if h.Segments > 0 {
-		d.Printf("too few shards: %s; each needs at most %d more\n", prose.Plural(h.Segments, "segment"), h.Shards)
-	}
-	if len(h.Operators) > 0 {
-		d.Printf("the disks of these operators would help:\n")
-	}
-	for _, o := range h.Operators {
-		text := "a member; no entry here says which shards it holds"
-		if o.Segments > 0 {
-			text = fmt.Sprintf("holds missing shards of %s", prose.Plural(o.Segments, "segment"))
+		if len(h.Operators) > 0 {
+			d.Printf("the disks of these operators would help:\n")
 		}
-		if o.Given {
-			text += "; the disk given is too old or damaged"
+		for _, o := range h.Operators {
+			text := "a member; no entry here says which shards it holds"
+			if o.Segments > 0 {
+				text = fmt.Sprintf("holds missing shards of %s", prose.Plural(o.Segments, "segment"))
+			}
+			if o.Given {
+				text += "; the disk given is too old or damaged"
+			}
+			d.Printf("  %-16s %s  %s\n", visible.Name(o.Name), o.Key, text)
 		}
-		d.Printf("  %-16s %s  %s\n", visible.Name(o.Name), o.Key, text)
-	}
+	})
 }

@@ -63,15 +63,13 @@ func rootMessage(r roots.Root) diskRootMessage {
 }
 
 func (d *deadDisks) printRoot(m diskRootMessage) {
-	if d.JSON {
-		d.Emit(m)
-		return
-	}
-	parts := []string{prose.OneLine(m.Name), prose.Mark(m.Blocks > 0, prose.FormatSize(m.Bytes)), prose.Mark(m.Published, "published")}
-	if m.State != "" {
-		parts = []string{prose.OneLine(m.Name), strings.TrimSuffix(m.State+" in "+m.File, " in ")}
-	}
-	d.Printf("IPFS root %s: %s\n", m.Root, strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ", "))
+	d.Report(m, func() {
+		parts := []string{prose.OneLine(m.Name), prose.Mark(m.Blocks > 0, prose.FormatSize(m.Bytes)), prose.Mark(m.Published, "published")}
+		if m.State != "" {
+			parts = []string{prose.OneLine(m.Name), strings.TrimSuffix(m.State+" in "+m.File, " in ")}
+		}
+		d.Printf("IPFS root %s: %s\n", m.Root, strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ", "))
+	})
 }
 
 // listRoots only warns of a failure, since the rest was listed.
@@ -113,12 +111,12 @@ func (d *deadDisks) restoreRoots(ctx context.Context, t *offline.Table, f offlin
 		_ = json.NewEncoder(&report).Encode(m) // cannot fail in memory
 	}
 	bars.Close()
-	if d.JSON {
-		d.Emit(sum)
-	} else if sum.Roots > 0 {
-		d.Printf("restored %d of %s to %s\n", sum.Complete, prose.Plural(sum.Roots, "IPFS root"), cli.FileName(f.restore.Options.Target))
-		d.Say("next: %v, or ipfs dag import FILE", remedy.Command{"import", "car", "FILE"})
-	}
+	d.Report(sum, func() {
+		if sum.Roots > 0 {
+			d.Printf("restored %d of %s to %s\n", sum.Complete, prose.Plural(sum.Roots, "IPFS root"), cli.FileName(f.restore.Options.Target))
+			d.Say("next: %v, or ipfs dag import FILE", remedy.Command{"import", "car", "FILE"})
+		}
+	})
 	if f.restore.Report != "" {
 		err = writeReport(f.restore.ReportFile(d.App), report.Bytes())
 	}

@@ -21,10 +21,6 @@ func (d *deadDisks) listHeldStates(ctx context.Context) {
 		d.Warn("held states of the buckets may be missing from this list: %v", err)
 	}
 	for _, s := range states {
-		if d.JSON {
-			d.Emit(diskStateMessage{s.Entry.Hex(), cli.Time(s.At)})
-		} else {
-			d.Printf("held state %.8s of the buckets: --at %s\n", s.Entry.Hex(), s.At.UTC().Format(time.RFC3339Nano))
-		}
+		d.Reportf(diskStateMessage{s.Entry.Hex(), cli.Time(s.At)}, "held state %.8s of the buckets: --at %s\n", s.Entry.Hex(), s.At.UTC().Format(time.RFC3339Nano))
 	}
 }

@@ -151,9 +151,7 @@ func (d *deadDisks) downloadAll(ctx context.Context) error {
 	if err := d.download(ctx, d.offsite.Segments(), download.Cost{}, 0); err != nil {
 		return err
 	}
-	if !d.JSON {
-		d.Printf("the copy is downloaded to %s\n", cli.FileName(d.offsite.Dir))
-	}
+	d.Annotatef("the copy is downloaded to %s\n", cli.FileName(d.offsite.Dir))
 	d.Say("next: give that folder to --offsite, or to the Python reader's --from")
 	return d.unfinished.Err("the download lacks the newest backups")
 }

@@ -39,7 +39,7 @@ func (f *recoverFlags) kitOrShares(ctx context.Context, a *cli.App) (access.Secr
 // askForPlace does nothing without a terminal, or if a flag or the kit says where to look.
 func (f *offlineFlags) askForPlace(ctx context.Context, a *cli.App) error {
 	hasPlace := len(f.store)+len(f.bootstrap)+len(f.guardians)+len(f.shares) > 0 || f.pointer != ""
-	if hasPlace || !a.CanAsk() || a.JSON {
+	if hasPlace || !a.IsInteractive() {
 		return nil
 	}
 	if err := f.read(); err != nil {

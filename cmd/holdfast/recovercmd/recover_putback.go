@@ -110,7 +110,7 @@ func (p *plan) choose(ctx context.Context, dry, afterLoss bool) error {
 			return exit.WithHint(fmt.Errorf("--put-back %s: %w", typed, err), exit.Usage, "nothing was restored; correct that flag, or leave it out")
 		}
 	}
-	canAsk := p.CanAsk() && !p.JSON
+	canAsk := p.IsInteractive()
 	if len(p.accepted) > 0 || dry || !canAsk {
 		return nil
 	}
@@ -237,14 +237,13 @@ func (p *plan) doubt(s source) error {
 }
 
 func (p *plan) tellPutBack(m putBackMessage) {
-	switch {
-	case p.JSON:
-		p.Emit(m)
-	case m.Path != "":
-		p.Printf("put back: %s\n", cli.FileName(m.Path))
-	default:
-		p.Printf("not put back: %s: %s\n", cli.FileName(m.Restored), m.Reason)
-	}
+	p.Report(m, func() {
+		if m.Path != "" {
+			p.Printf("put back: %s\n", cli.FileName(m.Path))
+		} else {
+			p.Printf("not put back: %s: %s\n", cli.FileName(m.Restored), m.Reason)
+		}
+	})
 }
 
 // maxOffered is how many sources a printed command puts back, and of how many it is said why they stay.

@@ -110,7 +110,7 @@ func followChoice(ctx context.Context, a *cli.App, s *vault.Session, choice forg
 	if err := checkKeepTag(a, f, choice); f.Apply && err != nil {
 		return err
 	}
-	if a.JSON && a.LikeRestic() {
+	if a.IsResticJSON() {
 		a.EmitDocument(resticChoice(choice))
 		for _, snap := range choice.Closed {
 			a.Warn("kept: %s", snaps.ClosedLine(snap))
@@ -284,11 +284,8 @@ func printKept(a *cli.App, g retention.Group) {
 
 func printKeptClosed(a *cli.App, closed []catalog.Snapshot) {
 	for _, snap := range closed {
-		if a.JSON {
-			a.Emit(forgetMessage{ID: snap.ID(), ShortID: snap.ID()[:8], Action: "keep", Closed: prose.OneLine(snap.Closed.Error())})
-			continue
-		}
-		a.Printf("  %-7s  %s\n", "keep", snaps.ClosedLine(snap))
+		a.Reportf(forgetMessage{ID: snap.ID(), ShortID: snap.ID()[:8], Action: "keep", Closed: prose.OneLine(snap.Closed.Error())},
+			"  %-7s  %s\n", "keep", snaps.ClosedLine(snap))
 	}
 }
 
@@ -345,16 +342,14 @@ type forgetMessage struct {
 func (forgetMessage) MessageType() string { return "forget" }
 
 func printDecision(a *cli.App, d decision) {
-	if a.JSON {
-		a.Emit(forgetMessage{
-			ID: d.id, ShortID: d.id[:8], Time: new(cli.Time(d.at)), Action: d.action, Reasons: d.why, Request: d.request,
-			NotBefore: cli.TimeIfSet(d.notBefore), Deletable: cli.TimeIfSet(d.deletable),
-		})
-		return
-	}
-	why := strings.Join(d.why, ", ")
-	if d.request != "" {
-		why = "request " + d.request[:8]
-	}
-	a.Printf("  %-7s  %s  %s  %s\n", d.action, d.id[:8], typed.FormatTime(d.at), why)
+	a.Report(forgetMessage{
+		ID: d.id, ShortID: d.id[:8], Time: new(cli.Time(d.at)), Action: d.action, Reasons: d.why, Request: d.request,
+		NotBefore: cli.TimeIfSet(d.notBefore), Deletable: cli.TimeIfSet(d.deletable),
+	}, func() {
+		why := strings.Join(d.why, ", ")
+		if d.request != "" {
+			why = "request " + d.request[:8]
+		}
+		a.Printf("  %-7s  %s  %s  %s\n", d.action, d.id[:8], typed.FormatTime(d.at), why)
+	})
 }

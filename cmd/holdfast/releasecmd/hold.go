@@ -258,13 +258,11 @@ func printHeld(a *cli.App, snap catalog.Snapshot, k ledger.Kept, now time.Time) 
 	if now.Before(strictUntil) {
 		m.Strict, m.StrictUntil, strict = true, new(cli.Time(strictUntil)), ", strictly"
 	}
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	if m.Strict && strictUntil.Before(until) {
-		strict += " until " + typed.FormatTime(strictUntil)
-	}
-	kind := prose.Mark(m.Kind != datakind.Snapshots, "  ("+m.Kind.Plural()+")")
-	a.Printf("%s  %s  held until %s%s%s\n", m.ShortID, typed.FormatTime(snap.When()), typed.FormatTime(until), strict, kind)
+	a.Report(m, func() {
+		if m.Strict && strictUntil.Before(until) {
+			strict += " until " + typed.FormatTime(strictUntil)
+		}
+		kind := prose.Mark(m.Kind != datakind.Snapshots, "  ("+m.Kind.Plural()+")")
+		a.Printf("%s  %s  held until %s%s%s\n", m.ShortID, typed.FormatTime(snap.When()), typed.FormatTime(until), strict, kind)
+	})
 }

@@ -39,16 +39,14 @@ func printState(a *cli.App, s tablestore.State, strictUntil, now time.Time) {
 	if !s.Label.IsZero() {
 		m.Label, m.Carried = cli.TimeIfSet(s.Label), cli.TimeIfSet(s.Time.Local())
 	}
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	at := typed.FormatTime(s.At)
-	if s.At.Nanosecond() != 0 {
-		at = s.At.UTC().Format("2006-01-02 15:04:05.000000000Z")
-	}
-	a.Printf("%s  %s  held until %s%s  (buckets%s)\n", m.ShortID, at, s.HeldUntil.Local().Format(time.DateOnly),
-		prose.Mark(m.Strict, ", strictly"), prose.Mark(m.Carried != nil, ", carried"))
+	a.Report(m, func() {
+		at := typed.FormatTime(s.At)
+		if s.At.Nanosecond() != 0 {
+			at = s.At.UTC().Format("2006-01-02 15:04:05.000000000Z")
+		}
+		a.Printf("%s  %s  held until %s%s  (buckets%s)\n", m.ShortID, at, s.HeldUntil.Local().Format(time.DateOnly),
+			prose.Mark(m.Strict, ", strictly"), prose.Mark(m.Carried != nil, ", carried"))
+	})
 }
 
 // acceptLongPast ends the alarms of this profile's read-only gateways, and names each.

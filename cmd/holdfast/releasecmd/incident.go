@@ -177,14 +177,12 @@ func verifyIncident(a *cli.App, path, fingerprint string) error {
 	if fingerprint != "" && !strings.EqualFold(typed.Plain(fingerprint), r.Fingerprint) {
 		return fmt.Errorf("%w: it is another export, with fingerprint %s", incident.ErrFalse, r.Fingerprint)
 	}
-	if a.JSON {
-		a.Emit(verifiedMessage{
-			Vault: r.Vault, Fingerprint: r.Fingerprint, SealedAt: cli.Time(r.SealedAt), Requests: len(r.Requests), Events: len(r.Events), Gaps: r.Gaps,
-		})
-		return nil
-	}
-	a.Printf("verified: %s and %s of vault %s\n", prose.Plural(len(r.Requests), "request"), prose.Plural(len(r.Events), "event"), r.Vault)
-	a.Printf("unchanged since the members countersigned it, %s\nfingerprint %s\n", prose.StampText(r.SealedAt), r.Fingerprint)
-	warnGaps(a, r)
+	a.Report(verifiedMessage{
+		Vault: r.Vault, Fingerprint: r.Fingerprint, SealedAt: cli.Time(r.SealedAt), Requests: len(r.Requests), Events: len(r.Events), Gaps: r.Gaps,
+	}, func() {
+		a.Printf("verified: %s and %s of vault %s\n", prose.Plural(len(r.Requests), "request"), prose.Plural(len(r.Events), "event"), r.Vault)
+		a.Printf("unchanged since the members countersigned it, %s\nfingerprint %s\n", prose.StampText(r.SealedAt), r.Fingerprint)
+		warnGaps(a, r)
+	})
 	return nil
 }

@@ -89,55 +89,55 @@ func releaseShow(a *cli.App) *cobra.Command {
 }
 
 func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unfinished []devices.Unfinished) {
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := deleting.CaseMessageOf(k, ch)
 		m.Facts = deleting.FactsObjectOf(k, f)
-		a.Emit(shownCaseMessage{m, deleting.UnfinishedOf(unfinished)})
-		return
-	}
-	a.Printf("request %s\n%s, asked for by %s at %s\n", k.ID(), newstext.Subject(k), newstext.Asker(k, ch), typed.FormatTime(ledger.Time(k.Request.Clock)))
-	if k.Request.Reason != "" {
-		a.Printf("reason: %s (as the requester claims)\n", k.Request.Reason)
-	}
-	for _, t := range k.Request.Targets {
-		a.Printf("  snapshot %.8s\n", t.Hex())
-	}
-	for _, change := range newstext.Wanted(k, ch) {
-		a.Printf("  %s\n", change)
-	}
-	deleting.PrintFacts(a, "", k, ch, f)
-	state, why := deleting.StateOf(a, k)
-	a.Printf("state: %s", state)
-	if why != "" {
-		a.Printf(" (%s)", why)
-	}
-	a.Printf("\n")
-	keptBy := func(n int) string { return a.OutTerms(fmt.Sprintf(" (%d of %d members have it)", n, k.Members), "") }
-	for _, v := range k.Approvals {
-		a.Printf("approved by %s at %s%s\n", v.Name, typed.FormatTime(v.Time), keptBy(v.Kept))
-	}
-	for _, v := range k.Vetoes {
-		a.Printf("vetoed by %s at %s%s\n", v.Name, typed.FormatTime(v.Time), keptBy(v.Kept))
-	}
-	if until, ok := k.CoolsUntil(ch); ok && k.State.Open() {
-		a.Printf("cooling off until %s\n", typed.FormatTime(until))
-		if k.RetainedUntil.After(until) {
-			a.Printf("retained until %s\n", typed.FormatTime(k.RetainedUntil))
+		return shownCaseMessage{m, deleting.UnfinishedOf(unfinished)}
+	}, func() {
+		a.Printf("request %s\n%s, asked for by %s at %s\n", k.ID(), newstext.Subject(k), newstext.Asker(k, ch), typed.FormatTime(ledger.Time(k.Request.Clock)))
+		if k.Request.Reason != "" {
+			a.Printf("reason: %s (as the requester claims)\n", k.Request.Reason)
 		}
-	}
-	if !a.OutHidesNetwork() {
-		for _, v := range k.Views {
-			a.Printf("  member %-16s %s  %s\n", v.Member, v.State, v.Why)
+		for _, t := range k.Request.Targets {
+			a.Printf("  snapshot %.8s\n", t.Hex())
 		}
-		if k.Segments > 0 {
-			a.Printf("%s: %s\n", a.OutWords("released", "deleted"), prose.Plural(k.Segments, "segment"))
+		for _, change := range newstext.Wanted(k, ch) {
+			a.Printf("  %s\n", change)
 		}
-	}
-	if k.Request.Kind != ledger.RequestCharter && (k.State.Open() || k.State == ledger.StateCertified) {
-		printUnfinished(a, unfinished)
-	}
-	deleting.PrintNext(a, "", k, ch, f)
-	if k.State.Open() {
-		a.Say("%v", newstext.WhoMayVeto(k, ch))
-	}
+		deleting.PrintFacts(a, "", k, ch, f)
+		state, why := deleting.StateOf(a, k)
+		a.Printf("state: %s", state)
+		if why != "" {
+			a.Printf(" (%s)", why)
+		}
+		a.Printf("\n")
+		keptBy := func(n int) string { return a.OutTerms(fmt.Sprintf(" (%d of %d members have it)", n, k.Members), "") }
+		for _, v := range k.Approvals {
+			a.Printf("approved by %s at %s%s\n", v.Name, typed.FormatTime(v.Time), keptBy(v.Kept))
+		}
+		for _, v := range k.Vetoes {
+			a.Printf("vetoed by %s at %s%s\n", v.Name, typed.FormatTime(v.Time), keptBy(v.Kept))
+		}
+		if until, ok := k.CoolsUntil(ch); ok && k.State.Open() {
+			a.Printf("cooling off until %s\n", typed.FormatTime(until))
+			if k.RetainedUntil.After(until) {
+				a.Printf("retained until %s\n", typed.FormatTime(k.RetainedUntil))
+			}
+		}
+		if !a.OutHidesNetwork() {
+			for _, v := range k.Views {
+				a.Printf("  member %-16s %s  %s\n", v.Member, v.State, v.Why)
+			}
+			if k.Segments > 0 {
+				a.Printf("%s: %s\n", a.OutWords("released", "deleted"), prose.Plural(k.Segments, "segment"))
+			}
+		}
+		if k.Request.Kind != ledger.RequestCharter && (k.State.Open() || k.State == ledger.StateCertified) {
+			printUnfinished(a, unfinished)
+		}
+		deleting.PrintNext(a, "", k, ch, f)
+		if k.State.Open() {
+			a.Say("%v", newstext.WhoMayVeto(k, ch))
+		}
+	})
 }

@@ -164,23 +164,19 @@ func toTag(ctx context.Context, cat *catalog.Catalog, refs []string, f catalog.F
 }
 
 func printRetagged(a *cli.App, r backuprun.Retagged) {
-	if a.JSON {
-		a.Emit(retaggedMessage{OldID: r.ID(), NewID: r.ID(), Tags: r.Info.Tags, Added: r.Change.Add, Removed: r.Change.Remove})
-		return
-	}
-	a.Printf("%s  %s  %s  [%s]\n", r.ID()[:8], typed.FormatTime(r.When()), r.Info.Host, strings.Join(r.Info.Tags, ","))
+	a.Reportf(retaggedMessage{OldID: r.ID(), NewID: r.ID(), Tags: r.Info.Tags, Added: r.Change.Add, Removed: r.Change.Remove},
+		"%s  %s  %s  [%s]\n", r.ID()[:8], typed.FormatTime(r.When()), r.Info.Host, strings.Join(r.Info.Tags, ","))
 }
 
 // tagEnd sums up, and fails if a chosen snapshot or its tags could not be read.
 func tagEnd(a *cli.App, chosen []catalog.Snapshot, changed int, dryRun bool) (err error) {
-	switch {
-	case a.JSON:
-		a.Emit(tagSummaryMessage{Changed: changed, DryRun: dryRun})
-	case dryRun:
-		a.Say("the tags of %s would change; nothing was changed", prose.Plural(changed, "snapshot"))
-	default:
-		a.Say("changed the tags of %s", prose.Plural(changed, "snapshot"))
-	}
+	a.Report(tagSummaryMessage{Changed: changed, DryRun: dryRun}, func() {
+		if dryRun {
+			a.Say("the tags of %s would change; nothing was changed", prose.Plural(changed, "snapshot"))
+		} else {
+			a.Say("changed the tags of %s", prose.Plural(changed, "snapshot"))
+		}
+	})
 	for _, snap := range chosen {
 		if err = cmp.Or(err, snap.TagDoubt); !snap.Open {
 			a.Warn("not changed: %s", snaps.ClosedLine(snap))
@@ -209,11 +205,8 @@ func tagLog(ctx context.Context, a *cli.App) error {
 			if catalog.IsAcceptance(c) { // it changes no snapshot's tags
 				continue
 			}
-			if a.JSON {
-				a.Emit(tagChangeMessage{Record: r.Link.CID.Hex(), Time: cli.Time(r.Link.Time), Device: r.Device, Original: c.Of, Added: c.Add, Removed: c.Remove})
-				continue
-			}
-			a.Printf("%.8s  %s  device %s  snapshot %.8s  added [%s]  removed [%s]\n", r.Link.CID.Hex(), typed.FormatTime(r.Link.Time),
+			a.Reportf(tagChangeMessage{Record: r.Link.CID.Hex(), Time: cli.Time(r.Link.Time), Device: r.Device, Original: c.Of, Added: c.Add, Removed: c.Remove},
+				"%.8s  %s  device %s  snapshot %.8s  added [%s]  removed [%s]\n", r.Link.CID.Hex(), typed.FormatTime(r.Link.Time),
 				r.Device, c.Of, strings.Join(c.Add, ","), strings.Join(c.Remove, ","))
 		}
 	}

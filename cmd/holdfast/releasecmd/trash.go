@@ -145,7 +145,7 @@ func (trashedMessage) MessageType() string { return "trashed" }
 
 // printTrashed prints one line. The snapshot is zero for a visitor.
 func printTrashed(a *cli.App, x requests.Trashed, snap catalog.Snapshot) {
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := trashedMessage{ID: x.Entry.Hex(), ShortID: x.Entry.Hex()[:8], Request: x.Request.Hex(), DeletedAt: cli.Time(x.At)}
 		if snap.Link.CID.Defined() {
 			described := snaps.MessageOf(snap)
@@ -154,17 +154,17 @@ func printTrashed(a *cli.App, x requests.Trashed, snap catalog.Snapshot) {
 		if !x.Unknown {
 			m.UndoUntil = (*cli.Time)(&x.Until)
 		}
-		a.Emit(m)
-		return
-	}
-	what, until := "", "too few "+a.OutTerms("members", "disks")+" answered to say until when"
-	if snap.Open {
-		what = typed.FormatTime(snap.When()) + "  " + snap.Info.Host + "  " + snaps.SourceText(snap) + "  "
-	}
-	if !x.Unknown {
-		until = "until " + typed.FormatTime(x.Until)
-	}
-	a.PrintFolded(deleting.UnderLine, fmt.Sprintf("%.8s  %sdeleted by request %.8s; %s", x.Entry.Hex(), what, x.Request.Hex(), until))
+		return m
+	}, func() {
+		what, until := "", "too few "+a.OutTerms("members", "disks")+" answered to say until when"
+		if snap.Open {
+			what = typed.FormatTime(snap.When()) + "  " + snap.Info.Host + "  " + snaps.SourceText(snap) + "  "
+		}
+		if !x.Unknown {
+			until = "until " + typed.FormatTime(x.Until)
+		}
+		a.PrintFolded(deleting.UnderLine, fmt.Sprintf("%.8s  %sdeleted by request %.8s; %s", x.Entry.Hex(), what, x.Request.Hex(), until))
+	})
 }
 
 func trashUndo(a *cli.App) *cobra.Command {
@@ -217,7 +217,7 @@ func undoTrash(ctx context.Context, a *cli.App, t openTrash, refs []string) erro
 	}
 	back, err := t.takeBack(ctx, entries)
 	deleting.PrintTakenBack(a, back)
-	if len(back) > 0 && !a.JSON {
+	if len(back) > 0 {
 		deleting.SayAfterUndo(a)
 	}
 	return cmp.Or(deleting.WhoMayUndo(err), doubt)

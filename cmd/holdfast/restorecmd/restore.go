@@ -255,9 +255,7 @@ func (r *Restoring) named(ctx context.Context, s *vault.Session, arg string) err
 	if err != nil {
 		return err
 	}
-	if !r.JSON {
-		r.Printf("%s\n", Whose(snap))
-	}
+	r.Annotatef("%s\n", Whose(snap))
 	if ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(r.flags.filter.Paths) == 0 {
 		TellOthers(ctx, r.App, s, snap)
 	}

@@ -43,12 +43,11 @@ func restoreBucket(ctx context.Context, a *cli.App, s *vault.Session, st poll.St
 		return err
 	}
 	defer b.Close()
-	if when := "as it is now"; !a.JSON {
-		if !b.At.IsZero() {
-			when = "as it was at " + typed.FormatTime(b.At)
-		}
-		a.Printf("bucket %s of device %s, %s\n", f.bucket, b.Snapshot.Device, when)
+	when := "as it is now"
+	if !b.At.IsZero() {
+		when = "as it was at " + typed.FormatTime(b.At)
 	}
+	a.Annotatef("bucket %s of device %s, %s\n", f.bucket, b.Snapshot.Device, when)
 	if b.Escaped > 0 {
 		a.Say("keys that no file system can hold get names that end in %%file or %%folder: %s", prose.Plural(int(b.Escaped), "name"))
 	}

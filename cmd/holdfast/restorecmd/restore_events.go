@@ -66,10 +66,10 @@ func (r *Restoring) tellChosen(e restore.Chosen) {
 }
 
 func (r *Restoring) tellBegun(e restore.Begun) {
-	if !r.JSON {
+	r.Annotate(func() {
 		r.Printf("%s: %s\n", cli.FileName(e.Target), Whose(e.Snapshot))
 		r.tellReplaced(e.Snapshot)
-	}
+	})
 	if r.Opened != nil {
 		r.Opened(e.Snapshot)
 	}

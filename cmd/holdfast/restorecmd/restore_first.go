@@ -43,10 +43,10 @@ func (r *Restoring) printFirst(e restore.Ready) {
 		r.Warn("--first %q may not be ready: deleted files can lie beside its files; see the warnings above before you use them", pattern)
 	case e.Kept > 0:
 		r.Warn("--first %q may not be ready: it kept %s with other content than in a snapshot; --overwrite if-changed replaces such files", pattern, prose.Plural(e.Kept, "file"))
-	case !r.JSON && !dry:
-		r.Printf("--first %q is ready: %s, %s in %s\n", pattern, prose.Plural(int(e.Files), "file"), prose.FormatSize(e.Bytes), prose.FormatSpan(e.Took))
+	case !dry:
+		r.Annotatef("--first %q is ready: %s, %s in %s\n", pattern, prose.Plural(int(e.Files), "file"), prose.FormatSize(e.Bytes), prose.FormatSpan(e.Took))
 	}
-	if r.JSON && !dry {
-		r.Emit(firstMessage{Pattern: pattern, Ready: e.Usable(), Files: e.Files, Bytes: e.Bytes, FilesFailed: e.Failed + e.Outdated, SecondsElapsed: e.Took.Seconds()})
+	if !dry {
+		r.Record(firstMessage{Pattern: pattern, Ready: e.Usable(), Files: e.Files, Bytes: e.Bytes, FilesFailed: e.Failed + e.Outdated, SecondsElapsed: e.Took.Seconds()})
 	}
 }

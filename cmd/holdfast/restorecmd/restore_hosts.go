@@ -19,7 +19,7 @@ const maxOthers = 5
 
 // TellOthers says what else the vault holds than the snapshot that was taken for the latest.
 func TellOthers(ctx context.Context, a *cli.App, s *vault.Session, taken catalog.Snapshot) {
-	if a.Quiet || a.JSON {
+	if !a.ShowsStatus() {
 		return // nobody reads it, and it opens every snapshot
 	}
 	newest, _, err := s.Catalog.Newest(ctx, catalog.Filter{})

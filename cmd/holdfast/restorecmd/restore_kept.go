@@ -26,19 +26,19 @@ func (keptMessage) MessageType() string { return "kept" }
 func (r *Restoring) tellKept(out restore.Outcome) {
 	paths := keptPaths(out)
 	for i, path := range paths {
-		switch {
-		case r.JSON:
-			r.Emit(keptMessage{cli.PathOf(path)})
-		case i >= snapshot.MaxFailures:
-		case out.KeptSets[path]:
-			r.Warn("%s: the files of this database or repository must fit together, and some differ from the snapshot's, so the whole folder %s",
-				cli.FileName(path), r.flags.kept())
-		default:
-			r.Warn("%s: differs from the snapshot's version, and %s", cli.FileName(path), r.flags.kept())
-		}
+		r.Report(keptMessage{cli.PathOf(path)}, func() {
+			switch {
+			case i >= snapshot.MaxFailures:
+			case out.KeptSets[path]:
+				r.Warn("%s: the files of this database or repository must fit together, and some differ from the snapshot's, so the whole folder %s",
+					cli.FileName(path), r.flags.kept())
+			default:
+				r.Warn("%s: differs from the snapshot's version, and %s", cli.FileName(path), r.flags.kept())
+			}
+		})
 	}
-	if more := len(paths) - snapshot.MaxFailures; more > 0 && !r.JSON {
-		r.Warn("and %d more that differ; --report FILE lists them all", more)
+	if more := len(paths) - snapshot.MaxFailures; more > 0 {
+		r.Annotate(func() { r.Warn("and %d more that differ; --report FILE lists them all", more) })
 	}
 	for _, db := range out.KeptInUse {
 		r.Warn("%s; stop that program before you replace its files", db)

@@ -41,19 +41,17 @@ func (r *Restoring) tellLossChoice(out restore.Outcome) {
 	if len(m.Before) > 0 {
 		m.CommandBefore = r.apartFromLoss(r.naming(m.Before, out.PathBefore)).String()
 	}
-	if r.JSON {
-		r.Emit(m)
-		return
-	}
-	if i := slices.IndexFunc(losses, func(l catalog.Loss) bool { return l.Last.Open }); i >= 0 {
-		r.Tell("To get the files as they were before the loss, at " + typed.FormatTime(losses[i].Last.When()) + ", run:")
-		cli.Writef(r.Err, "  %s\n", m.CommandBefore) // in one line, to be copied
-	} else {
-		r.Warn("the last snapshot before the loss is not in this vault; %v lists the others", remedy.Command{"snapshots"})
-		r.PointToOldVaults()
-	}
-	r.Tell("If the loss was intended, and you want the files as they were after it, run:")
-	cli.Writef(r.Err, "  %s\n", m.CommandAfter)
+	r.Report(m, func() {
+		if i := slices.IndexFunc(losses, func(l catalog.Loss) bool { return l.Last.Open }); i >= 0 {
+			r.Tell("To get the files as they were before the loss, at " + typed.FormatTime(losses[i].Last.When()) + ", run:")
+			cli.Writef(r.Err, "  %s\n", m.CommandBefore) // in one line, to be copied
+		} else {
+			r.Warn("the last snapshot before the loss is not in this vault; %v lists the others", remedy.Command{"snapshots"})
+			r.PointToOldVaults()
+		}
+		r.Tell("If the loss was intended, and you want the files as they were after it, run:")
+		cli.Writef(r.Err, "  %s\n", m.CommandAfter)
+	})
 }
 
 // naming returns this command with snapshots that are named by their IDs. A path that is not empty replaces the typed one.

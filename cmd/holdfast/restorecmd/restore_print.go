@@ -19,22 +19,17 @@ func (r *Restoring) printItem(e snapshot.Event) {
 	switch {
 	case e.Action != snapshot.Deleted || !r.flags.Options.DryRun:
 		tellRestored(r.App, e)
-	case r.JSON:
-		r.Emit(wouldDeleteMessage{Action: "deleted", Item: e.Path, Path: cli.PathOf(e.Path), Size: e.Size})
 	default:
-		r.Printf("would delete %s\n", cli.FileName(e.Path))
+		r.Reportf(wouldDeleteMessage{Action: "deleted", Item: e.Path, Path: cli.PathOf(e.Path), Size: e.Size}, "would delete %s\n", cli.FileName(e.Path))
 	}
 }
 
 // PrintFailures lists what was not restored, and then what is not as it was.
 func PrintFailures(a *cli.App, sum restorer.Summary) {
 	for _, f := range sum.Failures {
-		if a.JSON {
-			path := cli.PathOf(f.Path)
-			a.EmitErr(failureMessage{Error: failureCause{f.Err.Error()}, During: "restore", Item: path.Text, Path: path, damage: damageOf(f.Err)})
-			continue
-		}
-		a.WarnAs(messages.WarnNotRestored, "%s: %s%v", f.Path, gapsText(f.Err), f.Err)
+		path := cli.PathOf(f.Path)
+		m := failureMessage{Error: failureCause{f.Err.Error()}, During: "restore", Item: path.Text, Path: path, damage: damageOf(f.Err)}
+		a.ReportErr(m, func() { a.WarnAs(messages.WarnNotRestored, "%s: %s%v", f.Path, gapsText(f.Err), f.Err) })
 	}
 	if more := sum.Failed - int64(len(sum.Failures)); more > 0 {
 		a.WarnAs(messages.WarnNotRestored, "and %d more that could not be restored", more)
@@ -108,30 +103,30 @@ func (r *Restoring) printRestore(e restore.Ended) {
 	if e.Options.DryRun && sum.Deleted > 0 && slices.ContainsFunc(sum.Failures, stopsDelete) {
 		r.Warn("would not be deleted until everything can be restored: %s that the snapshot does not have", prose.Plural(int(sum.Deleted), "item"))
 	}
-	if r.JSON {
+	r.ReportFunc(func() cli.Message {
 		m := r.summaryOf(e)
 		m.ReplacedBy = r.successors[e.Snapshot.Link.CID].device
-		r.Emit(m)
-		return
-	}
-	verb, gone := "restored", "deleted"
-	if e.Options.DryRun {
-		verb, gone = "would restore", "would delete"
-	}
-	newer := ""
-	if sum.Newer > 0 && replacesNewer(e.Overwrite) {
-		newer = fmt.Sprintf("; %d replaced a newer one", sum.Newer)
-	}
-	if sum.Kept > 0 {
-		newer += fmt.Sprintf("; %d kept with other content", sum.Kept)
-	}
-	r.Printf("%s %s, %s from %s in %s; %d were there already%s\n", verb, prose.Plural(int(sum.Files), "file"), prose.FormatSize(sum.Bytes), e.Snapshot.Title(), prose.FormatSpan(e.Took), sum.Skipped-sum.Kept, newer)
-	if sum.Reused > 0 {
-		r.Printf("reused %s of the replaced files, and fetched %s\n", prose.FormatSize(sum.Reused), prose.FormatSize(e.Fetched))
-	}
-	if sum.Deleted > 0 {
-		r.Printf("%s %s that the snapshot does not have\n", gone, prose.Plural(int(sum.Deleted), "item"))
-	}
+		return m
+	}, func() {
+		verb, gone := "restored", "deleted"
+		if e.Options.DryRun {
+			verb, gone = "would restore", "would delete"
+		}
+		newer := ""
+		if sum.Newer > 0 && replacesNewer(e.Overwrite) {
+			newer = fmt.Sprintf("; %d replaced a newer one", sum.Newer)
+		}
+		if sum.Kept > 0 {
+			newer += fmt.Sprintf("; %d kept with other content", sum.Kept)
+		}
+		r.Printf("%s %s, %s from %s in %s; %d were there already%s\n", verb, prose.Plural(int(sum.Files), "file"), prose.FormatSize(sum.Bytes), e.Snapshot.Title(), prose.FormatSpan(e.Took), sum.Skipped-sum.Kept, newer)
+		if sum.Reused > 0 {
+			r.Printf("reused %s of the replaced files, and fetched %s\n", prose.FormatSize(sum.Reused), prose.FormatSize(e.Fetched))
+		}
+		if sum.Deleted > 0 {
+			r.Printf("%s %s that the snapshot does not have\n", gone, prose.Plural(int(sum.Deleted), "item"))
+		}
+	})
 }
 
 func (r *Restoring) summaryOf(e restore.Ended) summaryMessage {

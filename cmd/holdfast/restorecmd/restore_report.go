@@ -196,12 +196,14 @@ func (r *report) finish(end error) error {
 	case err != nil:
 		r.app.Warn("the report failed: %v; --report FILE writes it elsewhere", err)
 	case !r.file.Opened():
-	case r.app.JSON:
-		r.app.Emit(reportMessage{cli.PathOf(r.file.Path), r.states})
-	case r.onlyMissing:
-		r.app.Warn("the list of what is missing is in %s", r.file.Path)
 	default:
-		r.app.Say("the state of every file is in %s", cli.FileName(r.file.Path))
+		r.app.Report(reportMessage{cli.PathOf(r.file.Path), r.states}, func() {
+			if r.onlyMissing {
+				r.app.Warn("the list of what is missing is in %s", r.file.Path)
+			} else {
+				r.app.Say("the state of every file is in %s", cli.FileName(r.file.Path))
+			}
+		})
 	}
 	return end
 }

@@ -61,7 +61,7 @@ func RestoreFrom(a *cli.App, src RestoreSource, f RestoreFlags, do func(*Restori
 	}
 	cfg := restore.Config{Options: f.Options, First: f.passes, Earlier: r.report.earlier, Tell: r.tell, Watch: r.showProgress}
 	cfg.Options.Target, cfg.OverwriteInUse = f.target(), f.OverwriteInUse
-	if !a.JSON && !f.NeverAsks && cli.Terminal(a.In) && cli.Terminal(a.Err) {
+	if a.IsInteractive() && !f.NeverAsks {
 		cfg.Ask = r.askChanged
 	}
 	r.Run = restore.New(src.Source, cfg)

@@ -35,11 +35,7 @@ func versionCommand(a *cli.App) *cobra.Command {
 			if a.LikeRestic() {
 				m.Version, follows = resticVersion, " in place of restic "+resticVersion
 			}
-			if a.JSON {
-				a.Emit(m)
-			} else {
-				a.Printf("holdfast %s%s compiled with %s on %s/%s\n", m.Holdfast, follows, m.GoVersion, m.GoOS, m.GoArch)
-			}
+			a.Reportf(m, "holdfast %s%s compiled with %s on %s/%s\n", m.Holdfast, follows, m.GoVersion, m.GoOS, m.GoArch)
 			return nil
 		},
 	}

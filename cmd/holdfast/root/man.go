@@ -29,9 +29,7 @@ func manCommand(a *cli.App) *cobra.Command {
 			if err := writeManual(newRoot(cli.Stdio()), args[0]); err != nil {
 				return exit.WithHint(fmt.Errorf("write manual pages: %w", err), exit.Failed, "name a folder that this user can write to")
 			}
-			if a.JSON {
-				a.Emit(manMessage{args[0]})
-			}
+			a.Record(manMessage{args[0]})
 			a.Say("the manual pages are in %s; next: man holdfast", args[0])
 			return nil
 		},

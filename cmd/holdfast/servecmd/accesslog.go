@@ -99,18 +99,15 @@ func (l *accessLog) write(r s3.Record) {
 	m := accessOf(r)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch {
-	case l.path == "-" && l.a.JSON:
-		l.a.EmitErr(m)
-	case l.path == "-":
-		l.a.Tell(m.line())
-	default:
-		err := l.append(m)
-		if err != nil && !l.failing {
-			l.a.Warn("requests are served but not logged: %v", err)
-		}
-		l.failing = err != nil
+	if l.path == "-" {
+		l.a.ReportErr(m, func() { l.a.Tell(m.line()) })
+		return
 	}
+	err := l.append(m)
+	if err != nil && !l.failing {
+		l.a.Warn("requests are served but not logged: %v", err)
+	}
+	l.failing = err != nil
 }
 
 func (l *accessLog) append(m accessMessage) error {

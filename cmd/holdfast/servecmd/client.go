@@ -16,16 +16,15 @@ const region = "us-east-1"
 // printKey prints what a client needs. A key without its secret is only confirmed.
 func printKey(a *cli.App, k accesskeys.Key, endpoint string) error {
 	m := messages.KeyAdded{AccessKey: messageOf(k), Secret: k.Secret, Endpoint: endpoint, Region: region}
-	switch {
-	case a.JSON:
-		a.Emit(m)
-	case k.Secret == "":
-		a.Printf("added access key %s (%s) with the rights: %s\n", k.Name, k.ID, rightsOf(m.AccessKey))
-	default:
-		a.Printf("# access key %s, with the rights: %s\n# the secret is shown only this once\n", k.Name, rightsOf(m.AccessKey))
-		printVariables(a, k.ID, k.Secret, endpoint)
-		a.Printf("# then try: aws --endpoint-url %s s3 %s\n", shell.Quote(endpoint), firstCommand(k))
-	}
+	a.Report(m, func() {
+		if k.Secret == "" {
+			a.Printf("added access key %s (%s) with the rights: %s\n", k.Name, k.ID, rightsOf(m.AccessKey))
+		} else {
+			a.Printf("# access key %s, with the rights: %s\n# the secret is shown only this once\n", k.Name, rightsOf(m.AccessKey))
+			printVariables(a, k.ID, k.Secret, endpoint)
+			a.Printf("# then try: aws --endpoint-url %s s3 %s\n", shell.Quote(endpoint), firstCommand(k))
+		}
+	})
 	return a.Written(nil, remedy.Stepf("make room, remove the key and add it again: %v", remedy.Command{"s3", "key", "remove", k.Name}))
 }
 

@@ -128,12 +128,11 @@ func (f derivation) parent(a *cli.App, name string) (s3key.Key, error) {
 }
 
 func (f derivation) deriveOne(ctx context.Context, a *cli.App, d *deriver, place string) error {
-	switch m, err := d.derive(place); {
-	case err != nil:
+	m, err := d.derive(place)
+	if err != nil {
 		return exit.UsageError(err)
-	case a.JSON:
-		a.Emit(m)
-	default:
+	}
+	a.Report(m, func() {
 		endpoint := ""
 		if config, err := gateways.Config(a); f.secret == "" && err == nil {
 			running, _ := gateway.Running(ctx, config.Home, config.Name)
@@ -141,7 +140,7 @@ func (f derivation) deriveOne(ctx context.Context, a *cli.App, d *deriver, place
 		}
 		a.Printf("# derived key with the rights %s:%s, until %s\n", m.Allow, m.Prefix, typed.FormatTime(time.Time(m.End)))
 		printVariables(a, m.ID, m.Secret, endpoint)
-	}
+	})
 	return nil
 }
 
@@ -174,14 +173,13 @@ func keyRevoke(a *cli.App) *cobra.Command {
 			}
 			<-nextSecond // a key that is derived after this command must not be covered
 			for _, target := range args[1:] {
-				switch {
-				case a.JSON:
-					a.Emit(revokedMessage{args[0], target})
-				case strings.HasSuffix(target, "/"):
-					a.Printf("revoked all keys for %s that were derived from %s so far\n", target, args[0])
-				default:
-					a.Printf("revoked the derived key %s\n", target)
-				}
+				a.Report(revokedMessage{args[0], target}, func() {
+					if strings.HasSuffix(target, "/") {
+						a.Printf("revoked all keys for %s that were derived from %s so far\n", target, args[0])
+					} else {
+						a.Printf("revoked the derived key %s\n", target)
+					}
+				})
 			}
 			err = share(c.Context(), a, config, config.Home.AccessKeyFile(config.Name))
 			warnUnmatched(c.Context(), a, args[0], args[1:])

@@ -38,21 +38,19 @@ func deriveList(a *cli.App, d *deriver, path string) (err error) {
 }
 
 func printDerived(a *cli.App, d *deriver, list column.List, r io.Reader) error {
-	if !a.JSON {
-		a.Printf("prefix,access_key_id,secret_access_key\n")
-	}
+	a.Annotatef("prefix,access_key_id,secret_access_key\n")
 	var line strings.Builder
 	w := csv.NewWriter(&line)
 	return list.Each(r, func(_ int, place string) error {
 		m, err := d.derive(place)
 		switch {
 		case err != nil:
-		case a.JSON:
-			a.Emit(m)
 		default:
-			line.Reset()
-			err = w.WriteAll([][]string{{m.Prefix, m.ID, m.Secret}})
-			a.Printf("%s\n", strings.TrimSuffix(line.String(), "\n"))
+			a.Report(m, func() {
+				line.Reset()
+				err = w.WriteAll([][]string{{m.Prefix, m.ID, m.Secret}})
+				a.Printf("%s\n", strings.TrimSuffix(line.String(), "\n"))
+			})
 		}
 		return err
 	})

@@ -134,14 +134,13 @@ func (d *ipfsDoor) open(ctx context.Context, a *cli.App, g *gateway.Gateway, c g
 }
 
 func tellPin(a *cli.App, p ipfs.Pin) {
-	switch {
-	case a.JSON:
-		a.Emit(finishedMessage{p.ID, p.Root.String(), string(p.Status), p.Why, p.Blocks, p.Bytes})
-	case p.Status == ipfs.Pinned:
-		a.Say("pinned %s (%s, %s)", p.Root, prose.Plural(int(p.Blocks), "block"), prose.FormatSize(p.Bytes))
-	default:
-		a.Warn("%s is not pinned: %s", p.Root, p.Why)
-	}
+	a.Report(finishedMessage{p.ID, p.Root.String(), string(p.Status), p.Why, p.Blocks, p.Bytes}, func() {
+		if p.Status == ipfs.Pinned {
+			a.Say("pinned %s (%s, %s)", p.Root, prose.Plural(int(p.Blocks), "block"), prose.FormatSize(p.Bytes))
+		} else {
+			a.Warn("%s is not pinned: %s", p.Root, p.Why)
+		}
+	})
 }
 
 func (d *ipfsDoor) introduce(ctx context.Context, a *cli.App, opened gateway.Door, c gateway.Config) error {

@@ -269,21 +269,16 @@ func keyList(a *cli.App) *cobra.Command {
 func printKeys(a *cli.App, all []accesskeys.Key) {
 	name, id := len("NAME"), len("ACCESS KEY ID")
 	for _, k := range all {
-		if name, id = max(name, len(k.Name)), max(id, len(k.ID)); a.JSON {
-			a.Emit(messageOf(k))
-		}
+		name, id = max(name, len(k.Name)), max(id, len(k.ID))
 	}
-	switch {
-	case a.JSON:
-		return
-	case len(all) == 0:
-		a.Printf("no access key exists\n")
+	if len(all) == 0 {
+		a.Annotatef("no access key exists\n")
 		a.Say("next: %v", remedy.Command{"s3", "key", "add", "NAME"})
 		return
 	}
-	a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  RIGHTS", name, "NAME", id, "ACCESS KEY ID"))
+	a.Annotatef("%s\n", fmt.Sprintf("%-*s  %-*s  RIGHTS", name, "NAME", id, "ACCESS KEY ID"))
 	for _, k := range all {
-		a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  %s", name, k.Name, id, k.ID, rightsOf(messageOf(k))))
+		a.Reportf(messageOf(k), "%s\n", fmt.Sprintf("%-*s  %-*s  %s", name, k.Name, id, k.ID, rightsOf(messageOf(k))))
 	}
 }
 
@@ -314,12 +309,9 @@ func keyRemove(a *cli.App) *cobra.Command {
 			if err != nil {
 				return explainKeys(err)
 			}
-			if m := messageOf(k); a.JSON {
-				m.Removed = true
-				a.Emit(m)
-			} else {
-				a.Printf("removed access key %s (%s)\n", k.Name, k.ID)
-			}
+			m := messageOf(k)
+			m.Removed = true
+			a.Reportf(m, "removed access key %s (%s)\n", k.Name, k.ID)
 			return share(c.Context(), a, config, config.Home.AccessKeyFile(config.Name))
 		},
 	}

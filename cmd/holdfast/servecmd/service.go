@@ -138,9 +138,7 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	if err := in.PrintService(a, s); err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(m)
-	}
+	a.Record(m)
 	unattended.SayDry(a)
 	return nil
 }
@@ -176,11 +174,8 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 	if err != nil {
 		return err
 	}
-	if m.Endpoint = urls[in.protocol.name]; a.JSON {
-		a.Emit(m)
-	} else {
-		a.Printf("vault %s is served at %s, by service %s (%s)\n", c.Name, m.Endpoint, m.Unit, m.Scheduler)
-	}
+	m.Endpoint = urls[in.protocol.name]
+	a.Reportf(m, "vault %s is served at %s, by service %s (%s)\n", c.Name, m.Endpoint, m.Unit, m.Scheduler)
 	a.Say("%s", m.Log)
 	if !readOnly {
 		in.process.adviseRoute(a)
@@ -273,16 +268,16 @@ func removeService(ctx context.Context, a *cli.App, p protocol, user, dry bool) 
 		}
 		unattended.RemoveProgramCopy(s)
 	}
-	switch {
-	case a.JSON:
-		a.Emit(serviceRemovedMessage{Vault: c.Name, Unit: s.Name, Found: len(found) > 0, DryRun: dry, door: p.name})
-	case len(found) == 0:
-		a.Printf("no service is installed for vault %s\n", c.Name)
-	case dry:
-		a.Printf("would stop the gateway and remove service %s\n", s.Name)
-	default:
-		a.Printf("stopped the gateway and removed service %s; %s stay\n", s.Name, p.stays)
-	}
+	a.Report(serviceRemovedMessage{Vault: c.Name, Unit: s.Name, Found: len(found) > 0, DryRun: dry, door: p.name}, func() {
+		switch {
+		case len(found) == 0:
+			a.Printf("no service is installed for vault %s\n", c.Name)
+		case dry:
+			a.Printf("would stop the gateway and remove service %s\n", s.Name)
+		default:
+			a.Printf("stopped the gateway and removed service %s; %s stay\n", s.Name, p.stays)
+		}
+	})
 	return nil
 }
 

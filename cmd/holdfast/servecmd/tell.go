@@ -72,14 +72,13 @@ func (t *teller) inOrder(tell func()) {
 }
 
 func (t *teller) serving(vault string, d gateway.Door, admin string) {
-	switch {
-	case t.a.JSON:
-		t.a.Emit(servingMessage{d.Name, vault, d.URL, d.Listener.Addr().String(), admin, t.readOnly})
-	case t.readOnly:
-		t.a.Printf("serving vault %s at %s (%s, read-only)\n", vault, d.URL, d.Name)
-	default:
-		t.a.Printf("serving vault %s at %s (%s)\n", vault, d.URL, d.Name)
-	}
+	t.a.Report(servingMessage{d.Name, vault, d.URL, d.Listener.Addr().String(), admin, t.readOnly}, func() {
+		if t.readOnly {
+			t.a.Printf("serving vault %s at %s (%s, read-only)\n", vault, d.URL, d.Name)
+		} else {
+			t.a.Printf("serving vault %s at %s (%s)\n", vault, d.URL, d.Name)
+		}
+	})
 }
 
 func (t *teller) started(s gateway.Status, admin string) {
@@ -96,9 +95,7 @@ func (t *teller) started(s gateway.Status, admin string) {
 func (t *teller) changed(s gateway.Status) { t.inOrder(func() { t.state(s) }) }
 
 func (t *teller) state(s gateway.Status) {
-	if t.a.JSON {
-		t.a.Emit(stateMessage{s.Ready, s.Writable, s.Stale, s.Why, s.Standby})
-	}
+	t.a.Record(stateMessage{s.Ready, s.Writable, s.Stale, s.Why, s.Standby})
 	switch {
 	case !s.Open:
 		t.a.Warn("requests get 503 until the vault can be reached; the gateway keeps trying: %s", s.Why)
@@ -159,8 +156,6 @@ func (t *teller) opened(f gateway.Facts) {
 }
 
 func (t *teller) stopped(clean bool) {
-	if t.a.JSON {
-		t.a.Emit(stoppedMessage{clean})
-	}
+	t.a.Record(stoppedMessage{clean})
 	t.a.Say("stopped")
 }

@@ -100,12 +100,10 @@ func makeFirstToken(ctx context.Context, a *cli.App, c gateway.Config, endpoint 
 }
 
 func printToken(a *cli.App, c gateway.Config, k accesskeys.Key, endpoint string) error {
-	if a.JSON {
-		a.Emit(tokenAddedMessage{k.Name, k.ID, pinning.Token(k), endpoint})
-	} else {
+	a.Report(tokenAddedMessage{k.Name, k.ID, pinning.Token(k), endpoint}, func() {
 		a.Printf("# token %s is the last word of this command, and is shown only this once\n", k.Name)
 		a.Printf("ipfs pin remote service add %s %s %s\n", shell.Quote(c.Name), shell.Quote(endpoint), pinning.Token(k))
-	}
+	})
 	return a.Written(nil, remedy.Stepf("make room, remove the token and add it again: %v", remedy.Command{"ipfs", "token", "remove", k.Name}))
 }
 
@@ -115,14 +113,10 @@ func listTokens(_ context.Context, a *cli.App, c gateway.Config, _ []string) err
 		return err
 	}
 	for _, k := range all {
-		if a.JSON {
-			a.Emit(tokenMessage{Name: k.Name, ID: k.ID})
-		} else {
-			a.Printf("%s  %s\n", k.ID, k.Name)
-		}
+		a.Reportf(tokenMessage{Name: k.Name, ID: k.ID}, "%s  %s\n", k.ID, k.Name)
 	}
-	if len(all) == 0 && !a.JSON {
-		a.Printf("no token exists\n")
+	if len(all) == 0 {
+		a.Annotatef("no token exists\n")
 		a.Say("next: %v", remedy.Command{"ipfs", "token", "add", "NAME"})
 	}
 	return nil
@@ -135,10 +129,8 @@ func removeToken(ctx context.Context, a *cli.App, c gateway.Config, args []strin
 		return exit.WithRemedy(fmt.Errorf("no token has the name or ID %.20q", args[0]), exit.Usage, remedy.Stepf("%v shows the tokens", remedy.Command{"ipfs", "token", "list"}))
 	case err != nil:
 		return err
-	case a.JSON:
-		a.Emit(tokenMessage{k.Name, k.ID, true})
 	default:
-		a.Printf("removed token %s (%s)\n", k.Name, k.ID)
+		a.Reportf(tokenMessage{k.Name, k.ID, true}, "removed token %s (%s)\n", k.Name, k.ID)
 	}
 	return share(ctx, a, c, c.TokenFile())
 }

@@ -26,7 +26,7 @@ import (
 // This file holds what a setup.Run needs of the command: the work of other commands, and the words for its events.
 
 func (s *session) applying() setup.Run {
-	return setup.Run{Plan: s.plan, Commands: commands{s, s.plan}, Show: narrator{s, s.plan}.show, Watched: !s.JSON && !s.Quiet}
+	return setup.Run{Plan: s.plan, Commands: commands{s, s.plan}, Show: narrator{s, s.plan}.show, Watched: s.ShowsStatus()}
 }
 
 // commands implements setup.Commands.

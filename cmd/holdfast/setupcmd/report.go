@@ -37,9 +37,7 @@ type report struct {
 }
 
 func (s *session) step(name string, st state, format string, args ...any) {
-	if s.JSON {
-		s.Emit(stepMessage{Step: name, State: st, Message: fmt.Sprintf(format, args...)})
-	}
+	s.Record(stepMessage{Step: name, State: st, Message: fmt.Sprintf(format, args...)})
 	if !s.brief || !isRoutine(name, st) {
 		s.say(format, args...)
 	}
@@ -163,9 +161,7 @@ func (s *session) papersOf(charter ledger.Charter) (all []messages.Todo) {
 // announcePapers ends the step kit. The first backup can take hours, and the kit must not wait for it.
 func (s *session) announcePapers(st state, verdict string) {
 	left := s.papersLeft()
-	if s.JSON {
-		s.Emit(stepMessage{"kit", st, verdict, left})
-	}
+	s.Record(stepMessage{"kit", st, verdict, left})
 	if s.showsCaption() { // see backupCaption
 		return
 	}

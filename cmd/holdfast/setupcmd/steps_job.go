@@ -92,9 +92,7 @@ func (s *session) runJob(ctx context.Context, j jobs.Job) error {
 	} else {
 		s.say("%s", doing)
 	}
-	if !s.JSON {
-		a.DiscardResults()
-	}
+	s.Annotate(func() { a.DiscardResults() })
 	return jobcmd.Run(ctx, a, j.File, j.Name)
 }
 

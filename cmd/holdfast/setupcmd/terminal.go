@@ -16,7 +16,7 @@ var errNoAnswer = exit.WithHint(errors.New("a question was not answered, so noth
 
 // asks reports whether a question is put: it is open, and a person can answer it.
 func (s *session) asks(open bool) bool {
-	return open && !s.yes && !s.timers.Dry && !s.JSON && s.CanAsk()
+	return open && !s.yes && !s.timers.Dry && s.IsInteractive()
 }
 
 // say prints a paragraph, wrapped for the terminal. A leading line break sets it off.
@@ -24,16 +24,14 @@ func (s *session) say(format string, args ...any) {
 	if format, apart := strings.CutPrefix(format, "\n"); apart {
 		s.line("")
 		s.say(format, args...)
-	} else if !s.JSON {
-		s.PrintSentence(s.Sprintf(format, args...))
+	} else {
+		s.Annotate(func() { s.PrintSentence(s.Sprintf(format, args...)) })
 	}
 }
 
 // line prints a line as it is, such as a row or a command.
 func (s *session) line(format string, args ...any) {
-	if !s.JSON {
-		s.Printf(format+"\n", args...)
-	}
+	s.Annotatef(format+"\n", args...)
 }
 
 // ask puts a question until check accepts the answer. Value has the default, and gets the answer.

@@ -10,11 +10,13 @@ func TellRestored(a *cli.App, action, path string, size int64) {
 func TellItem(a *cli.App, path string, m ItemMessage) {
 	switch {
 	case a.Verbose < 2:
-	case a.JSON:
-		m.Item, m.Path = path, cli.PathOf(path)
-		a.Emit(m)
 	default:
-		a.Printf("%-9s  %s\n", m.Action, cli.FileName(path))
+		a.ReportFunc(func() cli.Message {
+			m.Item, m.Path = path, cli.PathOf(path)
+			return m
+		}, func() {
+			a.Printf("%-9s  %s\n", m.Action, cli.FileName(path))
+		})
 	}
 }
 

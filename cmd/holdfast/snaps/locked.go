@@ -102,11 +102,7 @@ func printLocked(a *cli.App, v locked.Version) {
 	if v.Hold.Defined() {
 		m.Hold = v.Hold.Hex()
 	}
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	a.Printf("%s  %-16s  %-8s  %8s  %s  %s\n", v.Bucket, m.Version, v.State, prose.FormatSize(v.Size), strings.Join(locks, ", "), v.Key)
+	a.Reportf(m, "%s  %-16s  %-8s  %8s  %s  %s\n", v.Bucket, m.Version, v.State, prose.FormatSize(v.Size), strings.Join(locks, ", "), v.Key)
 }
 
 // OpenLocked reads the buckets and their holds, through a session whose Sync has just given st. Closing the table closes the set.

@@ -223,48 +223,46 @@ func closedEnd(closed []catalog.Snapshot, revoked map[ident.PublicKey]bool) erro
 
 func PrintCheck(a *cli.App, h check.Health, now status.Status, ch ledger.Charter, st poll.Standing, took time.Duration) {
 	findings := h.Findings(now, st)
-	if !a.JSON {
+	a.Annotate(func() {
 		now.Withstands = h.Operators // a repair during the check is not yet read
 		line := headlineFor(a, findings, now, ch, st)
 		if store := a.Situation(); store.Alone && store.HasFault() {
 			line = remedy.Stepf("%s%s; next: %v", verdictLabel(findings, now), store.Cause(), store.Next())
 		}
 		a.PrintSentence(a.Sprintf("%v", line))
-	}
+	})
 	PrintBad(a, h.Bad)
 	printDamage(a, h, len(now.Rescue.From) > 0)
-	if a.JSON {
-		a.Emit(checkMessageOf(a, h, findings, now, took))
-		return
-	}
-	if a.OutHidesNetwork() {
-		printEffort(a, h, took)
-	} else {
-		a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
-	}
-	for _, s := range h.Broken {
-		id, _, _ := strings.Cut(s, ":")
-		a.Printf("snapshot %s\n", a.OutTerms(prose.Cut(prose.OneLine(s), 160), id+" cannot be read completely"))
-	}
-	if h.BucketErr != nil {
-		a.Printf("buckets: %s\n", prose.Cut(prose.OneLine(h.BucketErr.Error()), 200))
-	}
-	if c, ok := health.OfBuckets(now.Buckets); ok {
-		a.Printf("ATTENTION: %s\n", c)
-	}
-	for _, snap := range h.Closed {
-		a.Printf("%s\n", snaps.ClosedLine(snap))
-	}
-	for _, s := range h.IllCoded {
-		a.Printf("%s %s was encoded incorrectly by the device that wrote it\n", a.OutTerms("segment", "the data"), s)
-	}
-	for _, f := range h.False {
-		a.Printf("device %s %s: %s not where the device recorded, for example in %s %.8s\n", f.Name, prose.Short(f.Lane.String()), prose.Plural(f.Chunks, "chunk"), a.OutTerms("segment", "the data"), f.Segment.Hex())
-	}
-	if h.Segments > 0 && !a.OutHidesNetwork() {
-		a.Printf("worst segment: %d of %d shards, any %d rebuild it\n", h.Worst, h.N, h.K)
-	}
-	a.PrintKinds("checked", h.Kinds)
+	a.Report(checkMessageOf(a, h, findings, now, took), func() {
+		if a.OutHidesNetwork() {
+			printEffort(a, h, took)
+		} else {
+			a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
+		}
+		for _, s := range h.Broken {
+			id, _, _ := strings.Cut(s, ":")
+			a.Printf("snapshot %s\n", a.OutTerms(prose.Cut(prose.OneLine(s), 160), id+" cannot be read completely"))
+		}
+		if h.BucketErr != nil {
+			a.Printf("buckets: %s\n", prose.Cut(prose.OneLine(h.BucketErr.Error()), 200))
+		}
+		if c, ok := health.OfBuckets(now.Buckets); ok {
+			a.Printf("ATTENTION: %s\n", c)
+		}
+		for _, snap := range h.Closed {
+			a.Printf("%s\n", snaps.ClosedLine(snap))
+		}
+		for _, s := range h.IllCoded {
+			a.Printf("%s %s was encoded incorrectly by the device that wrote it\n", a.OutTerms("segment", "the data"), s)
+		}
+		for _, f := range h.False {
+			a.Printf("device %s %s: %s not where the device recorded, for example in %s %.8s\n", f.Name, prose.Short(f.Lane.String()), prose.Plural(f.Chunks, "chunk"), a.OutTerms("segment", "the data"), f.Segment.Hex())
+		}
+		if h.Segments > 0 && !a.OutHidesNetwork() {
+			a.Printf("worst segment: %d of %d shards, any %d rebuild it\n", h.Worst, h.N, h.K)
+		}
+		a.PrintKinds("checked", h.Kinds)
+	})
 }
 
 // PrintBad lists the shards that are not there, by the nodes that should have them.

@@ -56,23 +56,21 @@ type auditMessage struct {
 func (auditMessage) MessageType() string { return "audit" }
 
 func PrintAudit(a *cli.App, st status.Status, ch ledger.Charter, standing poll.Standing, took time.Duration) {
-	if a.JSON {
-		a.Emit(auditMessage{proofFieldsOf(st, standing), took.Seconds()})
-		return
-	}
-	findings := st.Findings(standing)
-	a.PrintSentence(a.Sprintf("%v", headlineFor(a, findings, st, ch, standing)))
-	if a.OutHidesNetwork() {
-		printTroubledDisks(a, "some data is missing or damaged in", st)
-		a.Printf("took %s\n", prose.FormatSpan(took))
-		return
-	}
-	for _, h := range st.Holders {
-		what := fmt.Sprintf("lists all of %s", prose.Plural(int(h.Shards), "shard"))
-		if line := health.Trouble(h); line != "" {
-			what = line
+	a.ReportFunc(func() cli.Message { return auditMessage{proofFieldsOf(st, standing), took.Seconds()} }, func() {
+		findings := st.Findings(standing)
+		a.PrintSentence(a.Sprintf("%v", headlineFor(a, findings, st, ch, standing)))
+		if a.OutHidesNetwork() {
+			printTroubledDisks(a, "some data is missing or damaged in", st)
+			a.Printf("took %s\n", prose.FormatSpan(took))
+			return
 		}
-		a.Printf("operator %s, node %s: %s; %d of %s proved\n", h.Name, h.Node.Short(), what, h.Proved, prose.Plural(h.Asked, "sample"))
-	}
-	a.Printf("%v; took %s\n", safety(findings, st, ch, standing, health.PlanFor), prose.FormatSpan(took))
+		for _, h := range st.Holders {
+			what := fmt.Sprintf("lists all of %s", prose.Plural(int(h.Shards), "shard"))
+			if line := health.Trouble(h); line != "" {
+				what = line
+			}
+			a.Printf("operator %s, node %s: %s; %d of %s proved\n", h.Name, h.Node.Short(), what, h.Proved, prose.Plural(h.Asked, "sample"))
+		}
+		a.Printf("%v; took %s\n", safety(findings, st, ch, standing, health.PlanFor), prose.FormatSpan(took))
+	})
 }

@@ -85,9 +85,7 @@ func runRepair(ctx context.Context, a *cli.App, timeout time.Duration) error {
 	if f.Deleted || f.Wrong > 0 || f.Doubt != nil {
 		return cmp.Or(incomplete(f), notSafe(f))
 	}
-	if !a.JSON {
-		a.Printf("nothing is missing%s\n", prose.Mark(all > 0 && !a.OutHidesNetwork(), fmt.Sprintf(": all %d shards are there", all)))
-	}
+	a.Annotatef("nothing is missing%s\n", prose.Mark(all > 0 && !a.OutHidesNetwork(), fmt.Sprintf(": all %d shards are there", all)))
 	return nil
 }
 
@@ -166,11 +164,11 @@ func (r *repairing) patience(timeout time.Duration) time.Duration {
 }
 
 func (r *repairing) show(missing, all int64) {
-	if r.app.JSON {
-		r.app.Emit(repairMessage{Vault: r.session.Replica.Vault().String(), Shards: all, Missing: missing})
-	} else if missing > 0 {
-		r.app.Say("waiting for %d of %d %s", missing, all, r.app.ErrTerms("shards", "pieces"))
-	}
+	r.app.Report(repairMessage{Vault: r.session.Replica.Vault().String(), Shards: all, Missing: missing}, func() {
+		if missing > 0 {
+			r.app.Say("waiting for %d of %d %s", missing, all, r.app.ErrTerms("shards", "pieces"))
+		}
+	})
 }
 
 // obstacle is the error for shards that are still missing.

@@ -106,38 +106,38 @@ func checkWitnessed(path string, s ledger.Shown) (*witness.Checkpoint, error) {
 }
 
 func printShown(a *cli.App, s ledger.Shown, head *witness.Checkpoint, root *gateways.RootStatement) {
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := receiptMessageOf(s, head)
 		m.Root = root
-		a.Emit(m)
-		return
-	}
-	e, ch := s.Entry, s.Charter
-	a.Printf("vault %s   network %s\n", s.Chain.ID(), ch.Network)
-	kind := "snapshot"
-	if root != nil {
-		kind = "commit"
-	}
-	a.Printf("%s %s%s, number %d of device %s\n", kind, e.CID().Hex(), prose.Mark(s.Partial, " (partial)"), e.Height, e.Lane)
-	a.Printf("certified %s: the median of the clocks of %d of %d members (a quorum is %d)\n", prose.StampText(s.Time()), len(s.Voters), len(ch.Members), ch.Quorum())
-	for _, v := range s.Voters {
-		a.Printf("  voted %-16s %s   %s\n", v.Member.Name, prose.StampText(v.Clock), v.Member.Operator)
-	}
-	what := "all of its data"
-	if !s.Whole {
-		what = "the data that it added; data shared with earlier " + kind + "s is not covered"
-	}
-	a.Printf("held: %s, %s (%s)\n", prose.Plural(s.Segments, "segment"), prose.FormatSize(s.Bytes), what)
-	for _, h := range s.Holders {
-		a.Printf("  held by %-14s %s, %s, since %s, promised at least until %s   %s\n", h.Name, prose.Plural(h.Shards, "shard"), prose.FormatSize(h.Bytes), prose.StampText(h.First), prose.StampText(h.Until), h.Operator)
-	}
-	a.Printf("%s\n", lossText(s.Losses))
-	if head != nil {
-		a.Printf("in the lane's checkpoint over %d entries, which has %s\n", head.Size, prose.Plural(len(head.Cosigners), "further signature"))
-	}
-	if root != nil {
-		printRoot(a, s, *root)
-	}
+		return m
+	}, func() {
+		e, ch := s.Entry, s.Charter
+		a.Printf("vault %s   network %s\n", s.Chain.ID(), ch.Network)
+		kind := "snapshot"
+		if root != nil {
+			kind = "commit"
+		}
+		a.Printf("%s %s%s, number %d of device %s\n", kind, e.CID().Hex(), prose.Mark(s.Partial, " (partial)"), e.Height, e.Lane)
+		a.Printf("certified %s: the median of the clocks of %d of %d members (a quorum is %d)\n", prose.StampText(s.Time()), len(s.Voters), len(ch.Members), ch.Quorum())
+		for _, v := range s.Voters {
+			a.Printf("  voted %-16s %s   %s\n", v.Member.Name, prose.StampText(v.Clock), v.Member.Operator)
+		}
+		what := "all of its data"
+		if !s.Whole {
+			what = "the data that it added; data shared with earlier " + kind + "s is not covered"
+		}
+		a.Printf("held: %s, %s (%s)\n", prose.Plural(s.Segments, "segment"), prose.FormatSize(s.Bytes), what)
+		for _, h := range s.Holders {
+			a.Printf("  held by %-14s %s, %s, since %s, promised at least until %s   %s\n", h.Name, prose.Plural(h.Shards, "shard"), prose.FormatSize(h.Bytes), prose.StampText(h.First), prose.StampText(h.Until), h.Operator)
+		}
+		a.Printf("%s\n", lossText(s.Losses))
+		if head != nil {
+			a.Printf("in the lane's checkpoint over %d entries, which has %s\n", head.Size, prose.Plural(len(head.Cosigners), "further signature"))
+		}
+		if root != nil {
+			printRoot(a, s, *root)
+		}
+	})
 }
 
 // lossText says what the holders of a receipt withstand.

@@ -136,52 +136,50 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	}
 	st := loss.After
 	r, f := st.Report, st.Findings(standing)
-	if a.JSON {
-		a.Emit(whatifMessage{
-			Lose: names, Nodes: loss.Nodes, Survives: (loss.Survives() || offsite.whole()) && f.Doubt == nil,
-			verdictFields: verdictFieldsOf(f, st.Asked), marginFields: marginFieldsOf(st),
-			Left: r.Live, SegmentsLost: r.LostCount, BytesLost: r.LostBytes, Lost: listOf(r.Lost, ident.CID.String),
-			Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID), BucketsLost: loss.Buckets,
-			HoldsLost: loss.Holds, Kinds: loss.Kinds, Offsite: copiesJSON(offsite.copies, offsite.now),
-		})
-		return
-	}
-	if offsite.helps {
-		a.PrintSentence(a.Sprintf("%v", offsite.verdict(a)))
+	a.Report(whatifMessage{
+		Lose: names, Nodes: loss.Nodes, Survives: (loss.Survives() || offsite.whole()) && f.Doubt == nil,
+		verdictFields: verdictFieldsOf(f, st.Asked), marginFields: marginFieldsOf(st),
+		Left: r.Live, SegmentsLost: r.LostCount, BytesLost: r.LostBytes, Lost: listOf(r.Lost, ident.CID.String),
+		Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID), BucketsLost: loss.Buckets,
+		HoldsLost: loss.Holds, Kinds: loss.Kinds, Offsite: copiesJSON(offsite.copies, offsite.now),
+	}, func() {
+		if offsite.helps {
+			a.PrintSentence(a.Sprintf("%v", offsite.verdict(a)))
+			printCopies(a, offsite.copies, offsite.now)
+			a.Printf("without %s, the %s would lose %s\n", strings.Join(names, ", "), a.OutTerms("nodes", "store"), whatIsLost(loss))
+			return
+		}
+		a.PrintSentence(a.Sprintf("%v", afterwards(loss, standing, offsite.copies, a.OutTerms)))
 		printCopies(a, offsite.copies, offsite.now)
-		a.Printf("without %s, the %s would lose %s\n", strings.Join(names, ", "), a.OutTerms("nodes", "store"), whatIsLost(loss))
-		return
-	}
-	a.PrintSentence(a.Sprintf("%v", afterwards(loss, standing, offsite.copies, a.OutTerms)))
-	printCopies(a, offsite.copies, offsite.now)
-	if st.CopiesUnseen && f.Verdict() == status.VerdictLost {
-		a.PrintSentence("off-site: copies that other machines keep are not counted; run the same command there")
-	}
-	if f.Verdict() == status.VerdictMissing && !f.Margin {
-		a.Printf("the margin would not be safe\n")
-	}
-	if !a.OutHidesNetwork() {
-		a.Printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), prose.Plural(loss.Nodes, "node"), r.Live, prose.Plural(int(r.Shards), "shard"))
-	}
-	if r.Segments > 0 {
-		a.Printf("%s\n", provedSince(st))
-	}
-	for _, snap := range loss.Broken {
-		objects := prose.Mark(snap.Kind() == datakind.Objects, ", with "+datakind.Objects.Count(snap.Items())+",")
-		a.Printf("snapshot %s of %s%s could not be restored completely\n", snap.ID()[:8], typed.FormatTime(snap.When()), objects)
-	}
-	if loss.Holds > 0 {
-		a.Printf("the locked versions in %s could not be restored completely\n", prose.Plural(loss.Holds, "hold"))
-	}
-	if loss.Buckets {
-		a.Printf("the buckets could not be restored completely\n")
-	} else if doubt := st.Buckets.Doubt(); doubt != nil {
-		a.Printf("not counted: %v\n", doubt)
-	}
-	printMissingAlready(a, st)
-	printRelayed(a, st, "would be out of reach until it finds another relay")
-	a.PrintKinds("judged", loss.Kinds)
-	printOutcome(a, standing, loss)
+		if st.CopiesUnseen && f.Verdict() == status.VerdictLost {
+			a.PrintSentence("off-site: copies that other machines keep are not counted; run the same command there")
+		}
+		if f.Verdict() == status.VerdictMissing && !f.Margin {
+			a.Printf("the margin would not be safe\n")
+		}
+		if !a.OutHidesNetwork() {
+			a.Printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), prose.Plural(loss.Nodes, "node"), r.Live, prose.Plural(int(r.Shards), "shard"))
+		}
+		if r.Segments > 0 {
+			a.Printf("%s\n", provedSince(st))
+		}
+		for _, snap := range loss.Broken {
+			objects := prose.Mark(snap.Kind() == datakind.Objects, ", with "+datakind.Objects.Count(snap.Items())+",")
+			a.Printf("snapshot %s of %s%s could not be restored completely\n", snap.ID()[:8], typed.FormatTime(snap.When()), objects)
+		}
+		if loss.Holds > 0 {
+			a.Printf("the locked versions in %s could not be restored completely\n", prose.Plural(loss.Holds, "hold"))
+		}
+		if loss.Buckets {
+			a.Printf("the buckets could not be restored completely\n")
+		} else if doubt := st.Buckets.Doubt(); doubt != nil {
+			a.Printf("not counted: %v\n", doubt)
+		}
+		printMissingAlready(a, st)
+		printRelayed(a, st, "would be out of reach until it finds another relay")
+		a.PrintKinds("judged", loss.Kinds)
+		printOutcome(a, standing, loss)
+	})
 }
 
 func printMissingAlready(a *cli.App, st status.Status) {

@@ -6,11 +6,9 @@ import (
 )
 
 func PrintDiagnosis(a *cli.App, f node.Finding) {
-	if a.JSON {
-		return
-	}
-	a.Printf("%-8s %-14s %s\n", f.Result, f.Check, f.Text)
+
+	a.Annotatef("%-8s %-14s %s\n", f.Result, f.Check, f.Text)
 	if f.Hint != "" && f.Result != node.Good {
-		a.Printf("%-8s %-14s %s\n", "", "", f.Hint)
+		a.Annotatef("%-8s %-14s %s\n", "", "", f.Hint)
 	}
 }

@@ -34,12 +34,10 @@ func (f Flags) Print(a *cli.App, t timer.Timer) error {
 // PrintFiles prints the files of a timer or a service.
 func (f Flags) PrintFiles(a *cli.App, name string, files []timer.File) (err error) {
 	for _, file := range files {
-		if a.JSON {
-			a.Emit(fileMessage{name, file.Path, file.Text, f.Dry})
-			continue
-		}
-		a.Printf("# %s\n", cli.FileName(file.Path))
-		err = errors.Join(err, a.PrintFile(file.Text+"\n"))
+		a.Report(fileMessage{name, file.Path, file.Text, f.Dry}, func() {
+			a.Printf("# %s\n", cli.FileName(file.Path))
+			err = errors.Join(err, a.PrintFile(file.Text+"\n"))
+		})
 	}
 	return err
 }

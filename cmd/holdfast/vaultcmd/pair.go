@@ -211,10 +211,6 @@ func (f pairFlags) linkKeys(own string) error {
 
 func (f pairFlags) print(a *cli.App, h local.Home, p local.Profile) {
 	m := pairMessage{p.Name, p.Device.Public().String(), cli.Absolute(cmp.Or(f.keys, h.AccessKeyFile(p.Name)))}
-	if a.JSON {
-		a.Emit(m)
-	} else {
-		a.Printf("this machine is a gateway of vault %s, as device %s\n", m.Name, m.Device)
-	}
+	a.Reportf(m, "this machine is a gateway of vault %s, as device %s\n", m.Name, m.Device)
 	a.Say("its access keys are in %s; give both machines the same file, also after each change", m.KeyFile)
 }

@@ -50,11 +50,7 @@ func vaultShow(a *cli.App) *cobra.Command {
 			}
 			defer s.Close()
 			refreshFollowing(c.Context(), a, s)
-			if a.JSON {
-				a.Emit(vaultMessageOf(s))
-				return nil
-			}
-			printVault(a, s)
+			a.ReportFunc(func() cli.Message { return vaultMessageOf(s) }, func() { printVault(a, s) })
 			return nil
 		},
 	}
@@ -208,11 +204,7 @@ func vaultList(a *cli.App) *cobra.Command {
 					a.Warn("%v", err)
 					continue
 				}
-				if a.JSON {
-					a.Emit(listedMessage{Name: name, Vault: p.Vault.String()})
-					continue
-				}
-				a.Printf("%-20s %s\n", name, p.Vault)
+				a.Reportf(listedMessage{Name: name, Vault: p.Vault.String()}, "%-20s %s\n", name, p.Vault)
 			}
 			if len(names) == 0 {
 				a.Say("no vault on this machine; next: %v", remedy.Command{"setup", "PATH"})

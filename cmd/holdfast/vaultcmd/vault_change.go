@@ -381,7 +381,7 @@ func ReportChange(a *cli.App, out charters.Changed, voided []messages.Voided, er
 	case !out.Done:
 		state = "requested"
 	}
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		m := messages.Charter{State: state, Number: out.Charter.Number, Charter: out.Charter.CID().String(), Version: out.Charter.V, Lowers: out.Lowers}
 		m.Voided, m.Unusable = voided, unusableOf(out.Unusable)
 		if out.Request.Defined() {
@@ -390,15 +390,15 @@ func ReportChange(a *cli.App, out charters.Changed, voided []messages.Voided, er
 		if r := out.Rescue; len(r.Lost) > 0 {
 			m.Rescue = &messages.RescueVotes{Lost: r.Lost, Kept: r.Kept, Needed: r.Needed, Certain: r.Certain}
 		}
-		a.Emit(m)
-		return
-	}
-	if out.Done {
-		a.Printf("%s %d %s\n", a.OutWords("charter", "rule set"), out.Charter.Number, out.Charter.CID())
-		return
-	}
-	a.Printf("request %s\n", out.Request.Hex())
-	for _, why := range append(out.Lowers, rescueWaits(out)...) {
-		a.Say("it waits: %s", why)
-	}
+		return m
+	}, func() {
+		if out.Done {
+			a.Printf("%s %d %s\n", a.OutWords("charter", "rule set"), out.Charter.Number, out.Charter.CID())
+			return
+		}
+		a.Printf("request %s\n", out.Request.Hex())
+		for _, why := range append(out.Lowers, rescueWaits(out)...) {
+			a.Say("it waits: %s", why)
+		}
+	})
 }

@@ -255,34 +255,32 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	}
 	a.SayLaw(plan.Law)
 	ShowLeftOut(a, plan.LeftOut)
-	if a.JSON {
-		a.Emit(createdMessage{
-			ID: p.Vault.String(), Vault: p.Vault.String(), Name: p.Name, Network: plan.Network, Version: plan.Version, Code: plan.Code.String(),
-			Members: len(plan.Members), Guardians: len(plan.Guardians), Threshold: plan.Threshold, Law: prose.ListOf(plan.Law),
-			AbsentAfter: plan.Follow.AbsentAfter, Kit: f.kit, Device: p.Device.Public().String(), LeftOut: unusableOf(plan.LeftOut), paperFiles: printed.files(),
-		})
-		return
-	}
-	a.Printf("vault %s %s\ncode %v on %d operators\nkit %s\n", p.Name, p.Vault, plan.Code, len(plan.Members), cli.FileName(f.kit))
-	showPapers(a, printed)
-	guarding.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
-	showAlone(a, a.Out, plan)
-	if trust := newstext.TrustText(plan.Follow); trust != "" {
-		a.Say("%s", trust)
-	}
-	if past := f.longPast(); past.On() {
-		a.Say("%s", LongPastText(past))
-	}
-	guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
-	if f.pointer != "" {
-		a.Say("publish at %s the output of: %v", f.pointer, remedy.Command{"vault", "pointer", "--phrase-file", f.kit})
-	}
-	if printed.page == "" {
-		a.Say("print %s and keep it in a safe place, away from this machine; next: %v", f.kit, remedy.Command{"backup", "PATH"})
-		return
-	}
-	a.Say("print %s and keep it in a safe place, away from this machine; then delete it and %s: both hold the words; next: %v",
-		printed.page, f.kit, remedy.Command{"backup", "PATH"})
+	a.Report(createdMessage{
+		ID: p.Vault.String(), Vault: p.Vault.String(), Name: p.Name, Network: plan.Network, Version: plan.Version, Code: plan.Code.String(),
+		Members: len(plan.Members), Guardians: len(plan.Guardians), Threshold: plan.Threshold, Law: prose.ListOf(plan.Law),
+		AbsentAfter: plan.Follow.AbsentAfter, Kit: f.kit, Device: p.Device.Public().String(), LeftOut: unusableOf(plan.LeftOut), paperFiles: printed.files(),
+	}, func() {
+		a.Printf("vault %s %s\ncode %v on %d operators\nkit %s\n", p.Name, p.Vault, plan.Code, len(plan.Members), cli.FileName(f.kit))
+		showPapers(a, printed)
+		guarding.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
+		showAlone(a, a.Out, plan)
+		if trust := newstext.TrustText(plan.Follow); trust != "" {
+			a.Say("%s", trust)
+		}
+		if past := f.longPast(); past.On() {
+			a.Say("%s", LongPastText(past))
+		}
+		guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
+		if f.pointer != "" {
+			a.Say("publish at %s the output of: %v", f.pointer, remedy.Command{"vault", "pointer", "--phrase-file", f.kit})
+		}
+		if printed.page == "" {
+			a.Say("print %s and keep it in a safe place, away from this machine; next: %v", f.kit, remedy.Command{"backup", "PATH"})
+			return
+		}
+		a.Say("print %s and keep it in a safe place, away from this machine; then delete it and %s: both hold the words; next: %v",
+			printed.page, f.kit, remedy.Command{"backup", "PATH"})
+	})
 }
 
 // confirmPlan shows the operators with their fingerprints, and asks.

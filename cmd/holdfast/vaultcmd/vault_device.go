@@ -142,13 +142,13 @@ func addDevice(ctx context.Context, a *cli.App, path string, f addFlags) error {
 	}
 	warnOfClosedStore(a, s)
 	key := n.Request.Device.String()
-	if a.JSON {
+	a.ReportFunc(func() cli.Message {
 		grant := vaulttext.GrantFields{Name: n.Request.Name, Device: key, Rights: n.Rights}
-		a.Emit(addedMessage{GrantFields: grant, Quota: n.Quota, Vault: s.Replica.Vault().String(), Invite: f.invite})
-		return nil
-	}
-	a.Printf("device %s %s\nrights %s\ninvite %s\n", n.Request.Name, key, n.Rights, cli.FileName(f.invite))
-	a.Say("hand %s to that machine, where the next step is: %v", f.invite, remedy.Command{"vault", "join", s.Replica.Vault().String(), "--invite", "FILE"})
+		return addedMessage{GrantFields: grant, Quota: n.Quota, Vault: s.Replica.Vault().String(), Invite: f.invite}
+	}, func() {
+		a.Printf("device %s %s\nrights %s\ninvite %s\n", n.Request.Name, key, n.Rights, cli.FileName(f.invite))
+		a.Say("hand %s to that machine, where the next step is: %v", f.invite, remedy.Command{"vault", "join", s.Replica.Vault().String(), "--invite", "FILE"})
+	})
 	return nil
 }
 
@@ -181,11 +181,8 @@ func deviceList(a *cli.App) *cobra.Command {
 
 func PrintDevice(a *cli.App, u devices.DeviceUse) {
 	g := u.Grant
-	if a.JSON {
-		a.Emit(vaulttext.DeviceMessageOf(u))
-		return
-	}
-	a.Printf("%-20s %-7s %s   %d entries   %s used%s%s\n", g.Name, g.Rights, prose.Short(g.Device.String()), u.Entries, prose.FormatSize(u.Used), deviceTerms(u), prose.Mark(u.Revoked, "   revoked"))
+	a.Reportf(vaulttext.DeviceMessageOf(u),
+		"%-20s %-7s %s   %d entries   %s used%s%s\n", g.Name, g.Rights, prose.Short(g.Device.String()), u.Entries, prose.FormatSize(u.Used), deviceTerms(u), prose.Mark(u.Revoked, "   revoked"))
 }
 
 // deviceTerms says within what a device may add, and until when.
@@ -249,18 +246,16 @@ func Revoke(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entrop
 
 func printRevoked(a *cli.App, r devices.Revoked, voided []messages.Voided) {
 	g := r.Device.Grant
-	if a.JSON {
-		a.Emit(revokedMessage{
-			GrantFields: vaulttext.GrantFieldsOf(g), Acks: r.Final.Acks, Members: r.Final.Members, Rotated: r.Rotated, Unfinished: deleting.UnfinishedOf(r.Unfinished),
-			Voided: voided,
-		})
-	} else {
+	a.Report(revokedMessage{
+		GrantFields: vaulttext.GrantFieldsOf(g), Acks: r.Final.Acks, Members: r.Final.Members, Rotated: r.Rotated, Unfinished: deleting.UnfinishedOf(r.Unfinished),
+		Voided: voided,
+	}, func() {
 		known := "it was revoked before"
 		if r.Final.Members > 0 {
 			known = fmt.Sprintf("%d of %d members have it", r.Final.Acks, r.Final.Members)
 		}
 		a.Printf("device %s %s is revoked (%s)\n", g.Name, prose.Short(g.Device.String()), known)
-	}
+	})
 	if r.Closed {
 		a.Say("its unfinished backup is cancelled, and no longer blocks deletions")
 	}

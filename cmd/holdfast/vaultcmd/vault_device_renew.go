@@ -76,14 +76,12 @@ func renewDevice(ctx context.Context, a *cli.App, ref string, f renewFlags) erro
 	if err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(renewedMessage{vaulttext.GrantFieldsOf(g), vaulttext.GrantLimitsOf(g)})
-		return nil
-	}
-	until := "without an end"
-	if g.Expires != 0 {
-		until = "until " + typed.FormatTime(ledger.Time(g.Expires))
-	}
-	a.Printf("device %s has %s rights %s\n", g.Name, g.Rights, until)
+	a.Report(renewedMessage{vaulttext.GrantFieldsOf(g), vaulttext.GrantLimitsOf(g)}, func() {
+		until := "without an end"
+		if g.Expires != 0 {
+			until = "until " + typed.FormatTime(ledger.Time(g.Expires))
+		}
+		a.Printf("device %s has %s rights %s\n", g.Name, g.Rights, until)
+	})
 	return nil
 }

@@ -161,7 +161,7 @@ func (r *following) awaitGuardians(ctx context.Context) error {
 		exit.Forbidden, r.nextWithoutGuardians(ctx))
 }
 
-func (r *following) asks() bool { return !r.change.yes && !r.JSON && r.CanAsk() }
+func (r *following) asks() bool { return !r.change.yes && r.IsInteractive() }
 
 // takeNames reads --accept and --decline. Once a newcomer is named, the others are left for another day.
 func (r *following) takeNames(list *network.List) error {

@@ -27,10 +27,11 @@ func followMessageOf(plan follow.Plan) messages.NetworkPlan {
 
 // ShowFollowing says what is due, and what becomes of each item.
 func ShowFollowing(a *cli.App, plan follow.Plan) {
+	a.ReportFunc(func() cli.Message { return followMessageOf(plan) }, func() { printFollowPlan(a, plan) })
+}
+
+func printFollowPlan(a *cli.App, plan follow.Plan) {
 	switch {
-	case a.JSON:
-		a.Emit(followMessageOf(plan))
-		return
 	case plan.Waits:
 		a.Printf("this change has to wait as a request; the same command completes it\n")
 	case plan.Has(follow.Later):

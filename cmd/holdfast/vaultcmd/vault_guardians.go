@@ -104,7 +104,7 @@ func awaitSuccessor(ctx context.Context, a *cli.App, m invite.Machine, s *vault.
 	case i.State == invite.Waiting:
 		guarding.PrintLine(a, i)
 		return remedy.Stepf("send this line to %s, who has until %s to run: %v", i.Name, typed.FormatTime(i.Expires), remedy.Command{"guardian", "accept", "CODE"}), nil
-	case !guarding.Asks(a):
+	case !a.IsInteractive():
 		return guarding.Standing(i), nil
 	}
 	_, err = guarding.Verify(ctx, a, m, name, "")

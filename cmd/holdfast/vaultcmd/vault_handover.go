@@ -37,24 +37,22 @@ func afterHandover(a *cli.App, s *vault.Session, before ledger.Charter, silent [
 	m.Addresses = lookup.KitAddrs(s.Replica.Charter(), s.Replica.Host.Known(), kit.Bootstrap)
 	_ = keptkit.NoteAddresses(s.Replica.Home, s.Replica.Vault(), m.Addresses) // otherwise status asks for them again
 	m.Renewed = prose.ListOf(renewKit(a, s, kitFile, m.Addresses))
-	if a.JSON {
-		a.Emit(m)
-		return
-	}
-	if len(running) > 0 {
-		a.PrintSentence(a.Sprintf("keep %s running while the data moves; %v says when it is no longer needed", prose.Some(running), remedy.Command{"status"}))
-	} else {
-		a.PrintSentence(a.Sprintf("the other nodes rebuild the data of %s; %v says when all is there", prose.Some(m.Seats), remedy.Command{"status"}))
-	}
-	for _, file := range m.Renewed {
-		a.Printf("kit %s has the new addresses\n", cli.FileName(file))
-	}
-	a.PrintSentence("a kit on paper needs them to find the vault without this machine; " + prose.Mark(len(m.Renewed) > 0, "print it again, or ") + "add these lines:")
-	for _, address := range m.Addresses {
-		if !slices.Contains(kit.Bootstrap, address) {
-			a.Printf("bootstrap: %s\n", address)
+	a.Report(m, func() {
+		if len(running) > 0 {
+			a.PrintSentence(a.Sprintf("keep %s running while the data moves; %v says when it is no longer needed", prose.Some(running), remedy.Command{"status"}))
+		} else {
+			a.PrintSentence(a.Sprintf("the other nodes rebuild the data of %s; %v says when all is there", prose.Some(m.Seats), remedy.Command{"status"}))
 		}
-	}
+		for _, file := range m.Renewed {
+			a.Printf("kit %s has the new addresses\n", cli.FileName(file))
+		}
+		a.PrintSentence("a kit on paper needs them to find the vault without this machine; " + prose.Mark(len(m.Renewed) > 0, "print it again, or ") + "add these lines:")
+		for _, address := range m.Addresses {
+			if !slices.Contains(kit.Bootstrap, address) {
+				a.Printf("bootstrap: %s\n", address)
+			}
+		}
+	})
 }
 
 func renewKit(a *cli.App, s *vault.Session, kitFile string, addresses []string) (renewed []string) {
@@ -81,8 +79,8 @@ func (r *following) adviseOnGrowth(plan follow.Plan) {
 		getsNoSeat := s.Action == follow.Admit && health.IsSmall(ch)
 		return seatWaits || getsNoSeat
 	})
-	if slow && !r.JSON && len(r.facts.Requested) == 0 {
-		r.PrintSentence(r.Sprintf("%v", health.GrowthText(ch)))
+	if slow && len(r.facts.Requested) == 0 {
+		r.Annotate(func() { r.PrintSentence(r.Sprintf("%v", health.GrowthText(ch))) })
 	}
 }
 

@@ -87,13 +87,11 @@ func writeRequest(a *cli.App, f joinFlags) error {
 	if err := atomicfile.WriteFile(f.request, text, 0o644); err != nil {
 		return err
 	}
-	if a.JSON {
-		a.Emit(joinRequestMessage{Device: key.String(), Name: f.device, File: f.request})
-		return nil
-	}
-	a.Printf("device %s %s\nrequest %s\n", f.device, key, cli.FileName(f.request))
-	a.Say("hand %s to the vault's owner, and the key by another route, for %v; next here: %v",
-		f.request, remedy.Command{"vault", "device", "add", "FILE", "--device", "KEY", "--rights", "RIGHTS", "--phrase-file", "KIT"}, remedy.Command{"vault", "join", "--invite", "FILE"})
+	a.Report(joinRequestMessage{Device: key.String(), Name: f.device, File: f.request}, func() {
+		a.Printf("device %s %s\nrequest %s\n", f.device, key, cli.FileName(f.request))
+		a.Say("hand %s to the vault's owner, and the key by another route, for %v; next here: %v",
+			f.request, remedy.Command{"vault", "device", "add", "FILE", "--device", "KEY", "--rights", "RIGHTS", "--phrase-file", "KIT"}, remedy.Command{"vault", "join", "--invite", "FILE"})
+	})
 	return nil
 }
 

@@ -43,13 +43,11 @@ func showKept(a *cli.App, k keptkit.Kept) {
 		a.Warn("the page may lack a disk or an off-site copy: %v", err)
 	}
 	printed := papers{page: k.Page()}
-	if a.JSON {
-		a.Emit(paperMessage{k.Kit.Vault.String(), printed.files()})
-		return
-	}
-	showPapers(a, printed)
-	a.Say("open it in a browser, print it, and keep it in another building")
-	a.Say("then take it off this machine: %v", remedy.Command{"vault", "paper", "--printed"})
+	a.Report(paperMessage{k.Kit.Vault.String(), printed.files()}, func() {
+		showPapers(a, printed)
+		a.Say("open it in a browser, print it, and keep it in another building")
+		a.Say("then take it off this machine: %v", remedy.Command{"vault", "paper", "--printed"})
+	})
 }
 
 // notePlaces takes the owner's word that the paper names all disks and copies.
@@ -89,19 +87,20 @@ func removeKept(ctx context.Context, a *cli.App) error {
 	if err == nil && len(k.Files) > 0 {
 		err = askAndRemove(ctx, a, k)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case a.JSON:
-		a.Emit(kitRemovedMessage{prose.ListOf(k.Removable())})
-	case len(k.Files) == 0:
-		a.Printf("there is no kit to remove where setup has put it\n")
-		a.Say("to search for other copies: %v", remedy.Command{"doctor"})
-	case len(k.Staying()) > 0:
-		a.PrintSentence(stayingKit(k.Staying()))
-	default:
-		a.Printf("the words are right, and the kit is removed from this machine\n")
 	}
+	a.Report(kitRemovedMessage{prose.ListOf(k.Removable())}, func() {
+		switch {
+		case len(k.Files) == 0:
+			a.Printf("there is no kit to remove where setup has put it\n")
+			a.Say("to search for other copies: %v", remedy.Command{"doctor"})
+		case len(k.Staying()) > 0:
+			a.PrintSentence(stayingKit(k.Staying()))
+		default:
+			a.Printf("the words are right, and the kit is removed from this machine\n")
+		}
+	})
 	return nil
 }
 

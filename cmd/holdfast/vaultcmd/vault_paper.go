@@ -104,12 +104,10 @@ func writePaper(ctx context.Context, a *cli.App, f paperFlags) error {
 	}
 	a.NoteKitFiles(page)
 	printed := papers{page, writeCards(a, language, page, kit, people)}
-	if a.JSON {
-		a.Emit(paperMessage{kit.Vault.String(), printed.files()})
-		return nil
-	}
-	showPapers(a, printed)
-	a.Say("print %s and keep it in a safe place, away from this machine; then delete the file: it holds the words", page)
+	a.Report(paperMessage{kit.Vault.String(), printed.files()}, func() {
+		showPapers(a, printed)
+		a.Say("print %s and keep it in a safe place, away from this machine; then delete the file: it holds the words", page)
+	})
 	return nil
 }
 

@@ -31,14 +31,13 @@ func vaultPointer(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			switch {
-			case a.JSON:
-				a.Emit(pointerMessage{Pointer: p.String(), TXT: p.TXT(), Addresses: p.Addrs, Time: cli.Time(p.Made)})
-			case dns != "":
-				a.Printf("%s IN TXT %s\n", name, p.TXT())
-			default:
-				a.Printf("%s\n", p)
-			}
+			a.Report(pointerMessage{Pointer: p.String(), TXT: p.TXT(), Addresses: p.Addrs, Time: cli.Time(p.Made)}, func() {
+				if dns != "" {
+					a.Printf("%s IN TXT %s\n", name, p.TXT())
+				} else {
+					a.Printf("%s\n", p)
+				}
+			})
 			for _, addr := range p.Addrs {
 				a.Say("it names %s", addr)
 			}

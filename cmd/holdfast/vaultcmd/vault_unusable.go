@@ -15,8 +15,8 @@ func ShowLeftOut(a *cli.App, all []holders.Unusable) {
 
 // emitUnusable gives scripts the operators for which a command has failed.
 func emitUnusable(a *cli.App, all []holders.Unusable) {
-	if a.JSON && len(all) > 0 {
-		a.EmitErr(unusableMessage{unusableOf(all)})
+	if len(all) > 0 {
+		a.ReportErr(unusableMessage{unusableOf(all)}, func() {})
 	}
 }
 

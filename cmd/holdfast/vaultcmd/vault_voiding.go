@@ -27,7 +27,7 @@ type voiding struct {
 
 // reviewVoiding makes a session show its owner the requests that it is about to void.
 func reviewVoiding(a *cli.App, s *vault.Session, yes bool) *voiding {
-	v := &voiding{app: a, session: s, asks: !yes && !a.JSON && a.CanAsk()}
+	v := &voiding{app: a, session: s, asks: !yes && a.IsInteractive()}
 	s.Charters.Reviewer = v
 	return v
 }

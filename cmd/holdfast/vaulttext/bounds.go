@@ -32,10 +32,8 @@ func PrintBounds(ctx context.Context, a *cli.App, s *vault.Session) error {
 		bound := BoundText(u)
 		switch {
 		case u.Grant.Rights != ledger.Append || bound == "":
-		case a.JSON:
-			a.Emit(DeviceMessageOf(u))
 		default:
-			a.Printf("if it is stolen, device %s can add %s, and nothing else\n", u.Grant.Name, bound)
+			a.Reportf(DeviceMessageOf(u), "if it is stolen, device %s can add %s, and nothing else\n", u.Grant.Name, bound)
 		}
 	}
 	return nil

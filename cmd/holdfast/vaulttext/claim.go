@@ -51,20 +51,18 @@ func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed,
 
 func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Rights, messageType string) {
 	st := got.Standing
-	if a.JSON {
-		a.Emit(messages.Claimed{
-			Type: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
-			Kinds:     has.Kinds,
-			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Down()), Refused: st.Refused, ClockOffsetSeconds: st.Clock.Seconds(),
-		})
-		return
-	}
-	a.Printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
-	a.Printf("%s\n", a.NewestFound(st))
-	a.Printf("%s\n", has.found)
-	printBuckets(a, has.Buckets, rights)
-	a.SayOmissions(has.Kinds)
-	progress.SayMissing(a, st)
+	a.Report(messages.Claimed{
+		Type: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
+		Kinds:     has.Kinds,
+		Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Down()), Refused: st.Refused, ClockOffsetSeconds: st.Clock.Seconds(),
+	}, func() {
+		a.Printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
+		a.Printf("%s\n", a.NewestFound(st))
+		a.Printf("%s\n", has.found)
+		printBuckets(a, has.Buckets, rights)
+		a.SayOmissions(has.Kinds)
+		progress.SayMissing(a, st)
+	})
 }
 
 // printBuckets names the buckets, and the commands that bring them back.

@@ -23,7 +23,6 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
-	"holdfast/offsite"
 	"holdfast/recovery/drill"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
@@ -219,9 +218,7 @@ func runDrill(ctx context.Context, a *cli.App, d drill.Drill, config configFile)
 	out, err := d.Run(ctx)
 	switch {
 	case errors.Is(err, drill.ErrNotDue):
-		if a.JSON {
-			a.Emit(notDueMessage{})
-		}
+		a.Record(notDueMessage{})
 		a.Say("%v", err)
 		return nil
 	case out.Result == "":

@@ -120,9 +120,7 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 			prose.FormatSpan(drillbook.Grace), remedy.Command{"drill", "remove"})
 		return err
 	}
-	if a.JSON {
-		a.Emit(drillInstallMessage{t.Name, d.Every.Seconds(), entered})
-	}
+	a.Record(drillInstallMessage{t.Name, d.Every.Seconds(), entered})
 	a.Say("%s runs a drill every %s; %s", string(with.Scheduler), prose.FormatSpan(d.Every), with.Scheduler.Log(t))
 	with.WarnLogout(ctx, a, "timer")
 	return nil
@@ -234,14 +232,10 @@ func countDrills(ctx context.Context, a *cli.App, d drill.Drill, messageType, no
 		n, err = change(log)
 		return err
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case a.JSON:
-		a.Emit(drillCountMessage{messageType, n, entered})
-	default:
-		a.Printf("%s of this machine %s\n", prose.Plural(n, noun), verb)
 	}
+	a.Reportf(drillCountMessage{messageType, n, entered}, "%s of this machine %s\n", prose.Plural(n, noun), verb)
 	return nil
 }
 

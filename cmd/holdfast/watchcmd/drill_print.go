@@ -33,31 +33,29 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 	if out.NotEntered != nil {
 		a.Warn("the report is not in the %s: %v", a.ErrTerms("ledger", "vault"), out.NotEntered)
 	}
-	if a.JSON {
-		a.Emit(drillMessageOf(plan, out))
-		return
-	}
-	for _, f := range out.Failures[:min(len(out.Failures), mostDrillFailures)] {
-		a.Warn("not restored: %s: %v", failedPath(f), f.Err)
-	}
-	if more := out.Failed - mostDrillFailures; more > 0 {
-		a.Warn("not restored: %d more", more)
-	}
-	if out.Result != ledger.DrillPassed {
-		a.Printf("drill FAILED after %s: %s\n", prose.FormatSpan(out.Took), health.DrillFailure(out.Result))
-		return
-	}
-	a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),
-		prose.FormatSize(out.Bytes), prose.FormatSize(out.TotalBytes), drilled(out), prose.FormatSpan(out.Took))
-	a.PrintKinds("chosen from", out.Kinds)
-	if plan.Guardians != nil {
-		a.Printf("the guardians' shares gave the key; it was neither shown nor saved\n")
-	}
-	sources := cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots")
-	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", sources, prose.FormatSpan(out.Estimate))
-	if out.NotEntered == nil {
-		a.Say("the signed report is in the %s", a.ErrTerms("ledger", "vault"))
-	}
+	a.Report(drillMessageOf(plan, out), func() {
+		for _, f := range out.Failures[:min(len(out.Failures), mostDrillFailures)] {
+			a.Warn("not restored: %s: %v", failedPath(f), f.Err)
+		}
+		if more := out.Failed - mostDrillFailures; more > 0 {
+			a.Warn("not restored: %d more", more)
+		}
+		if out.Result != ledger.DrillPassed {
+			a.Printf("drill FAILED after %s: %s\n", prose.FormatSpan(out.Took), health.DrillFailure(out.Result))
+			return
+		}
+		a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),
+			prose.FormatSize(out.Bytes), prose.FormatSize(out.TotalBytes), drilled(out), prose.FormatSpan(out.Took))
+		a.PrintKinds("chosen from", out.Kinds)
+		if plan.Guardians != nil {
+			a.Printf("the guardians' shares gave the key; it was neither shown nor saved\n")
+		}
+		sources := cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots")
+		a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", sources, prose.FormatSpan(out.Estimate))
+		if out.NotEntered == nil {
+			a.Say("the signed report is in the %s", a.ErrTerms("ledger", "vault"))
+		}
+	})
 }
 
 func failedPath(f drill.Failure) string {

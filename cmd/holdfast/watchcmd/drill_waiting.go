@@ -27,9 +27,7 @@ func mustWait(a *cli.App, d drill.Drill) bool {
 }
 
 func postponeDrill(a *cli.App, d drill.Drill, f drillFlags) error {
-	if a.JSON {
-		a.Emit(notDueMessage{})
-	}
+	a.Record(notDueMessage{})
 	by, isAway := thisstore.UnmountedBy(a, d.Profile.Name)
 	if !isAway {
 		a.Say("the store was stopped, so a scheduled drill waits until it runs again, for a day at most")

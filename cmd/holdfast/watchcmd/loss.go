@@ -60,12 +60,12 @@ func listLosses(ctx context.Context, a *cli.App) error {
 	own, noOwn := lossalarm.ReadTrusteeBook(file)
 	all, book.Always, err = append(all, own.Each()...), append(book.Always, own.Always...), errors.Join(err, noOwn)
 	for _, c := range all {
-		if a.JSON {
+		a.ReportFunc(func() cli.Message {
 			c = c.Each(a.Hints.Complete)
-			a.Emit(lossMessage{string(c.Kind), c.Key, string(c.Severity), c.Subject, c.Next})
-		} else {
+			return lossMessage{string(c.Kind), c.Key, string(c.Severity), c.Subject, c.Next}
+		}, func() {
 			a.Printf("%s\n  next: %v\n", c.Subject, c.Plan())
-		}
+		})
 	}
 	if len(all) == 0 && err == nil {
 		a.Say("no loss waits for you")

@@ -209,10 +209,6 @@ func adopt(a *cli.App, s *vault.Session, foreign []history.Link) error {
 			return fmt.Errorf("accept the snapshots: %w", err)
 		}
 	}
-	if a.JSON {
-		a.Emit(decidedMessage{Accepted: len(ids)})
-	} else {
-		a.Printf("accepted %s from elsewhere as this machine's\n", prose.Plural(len(ids), "snapshot"))
-	}
+	a.Reportf(decidedMessage{Accepted: len(ids)}, "accepted %s from elsewhere as this machine's\n", prose.Plural(len(ids), "snapshot"))
 	return nil
 }

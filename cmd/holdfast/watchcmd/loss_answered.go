@@ -49,23 +49,26 @@ func (d *decision) print(a *cli.App, place string, ended answered) error {
 	case d.only != "" && len(ended.texts) == 0:
 		err := fmt.Errorf("nothing was accepted: loss %q of %s has ended, or has grown since it was shown", d.only, place)
 		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("%v shows the command for each loss", remedy.Command{"loss", "list"}))
-	case a.JSON:
-		a.Emit(decidedMessage{len(ended.texts), d.always, int64(ended.routine.Seconds())})
-	case !d.accept:
-		say("a sudden loss in %s raises an alarm again", place)
-	case d.always:
-		say("every loss in %s is accepted from now on; %v takes that back", place, remedy.Command{"loss", "watch"})
-	case len(ended.texts) == 0:
-		say("no loss in %s waits for you", place)
 	default:
-		for _, text := range ended.texts {
-			say("this loss is accepted: %s", text)
-		}
-		say("the alarm ends, and earlier states expire as usual")
-		if ended.routine > 0 {
-			say("from now on, data up to %s old may go from the same folders without an alarm; other folders and older data stay guarded, and %v takes this back",
-				days(ended.routine), remedy.Command{"loss", "watch"})
-		}
+		a.Report(decidedMessage{len(ended.texts), d.always, int64(ended.routine.Seconds())}, func() {
+			switch {
+			case !d.accept:
+				say("a sudden loss in %s raises an alarm again", place)
+			case d.always:
+				say("every loss in %s is accepted from now on; %v takes that back", place, remedy.Command{"loss", "watch"})
+			case len(ended.texts) == 0:
+				say("no loss in %s waits for you", place)
+			default:
+				for _, text := range ended.texts {
+					say("this loss is accepted: %s", text)
+				}
+				say("the alarm ends, and earlier states expire as usual")
+				if ended.routine > 0 {
+					say("from now on, data up to %s old may go from the same folders without an alarm; other folders and older data stay guarded, and %v takes this back",
+						days(ended.routine), remedy.Command{"loss", "watch"})
+				}
+			}
+		})
 	}
 	return nil
 }

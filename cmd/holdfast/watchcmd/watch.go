@@ -293,13 +293,11 @@ func (w *watcher) withAdvice(n news.News, text remedy.Remedy) string {
 }
 
 func (w *watcher) print(n news.News, m forwardedMessage) {
-	if w.JSON {
-		w.Emit(m)
-		return
-	}
-	text := m.Message
-	if announce.IsForPerson(w.App, cli.Terminal(w.Out)) {
-		text = m.text
-	}
-	w.Printf("%s  %s\n", announce.NewsTime(n), text)
+	w.Report(m, func() {
+		text := m.Message
+		if announce.IsForPerson(w.App, cli.Terminal(w.Out)) {
+			text = m.text
+		}
+		w.Printf("%s  %s\n", announce.NewsTime(n), text)
+	})
 }
