@@ -40,9 +40,9 @@ func Asker(k requests.Case, ch ledger.Charter) string {
 		return "the owner"
 	}
 	if k.Asker != "" {
-		return "device " + visible.Name(k.Asker)
+		return "machine " + visible.Name(k.Asker)
 	}
-	return "device " + prose.Short(k.Request.By.String())
+	return "machine " + prose.Short(k.Request.By.String())
 }
 
 // WhoMayVeto says what can still be done against a request, and how a missing approval is given.
@@ -61,7 +61,7 @@ func Veto(k requests.Case, ch ledger.Charter) remedy.Remedy {
 	case k.OnlyOwnerVetoes(ch):
 		return remedy.Stepf("the owner can veto until it is carried out: %v", vetoCommand(k, ch))
 	}
-	return remedy.Stepf("the owner and every device with full rights can veto until it is carried out: %v", vetoCommand(k, ch))
+	return remedy.Stepf("the owner and every machine with full rights can veto until it is carried out: %v", vetoCommand(k, ch))
 }
 
 // vetoCommand is for a vault without guardians.

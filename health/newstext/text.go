@@ -27,9 +27,9 @@ func WhatHappened(n news.News) string {
 		by := prose.Mark(n.Charter.ByMembers(), ", made by the vault's operators")
 		return fmt.Sprintf("rule set %d is in force%s: %s", n.Charter.Number, by, strings.Join(changes(n.Before, n.Charter), ", "))
 	case news.NewsEnrolled:
-		return named("device", n.Who) + " was enrolled, or given other rights"
+		return named("machine", n.Who) + " was enrolled, or given other rights"
 	case news.NewsRevoked:
-		return named("device", n.Who) + " was revoked"
+		return named("machine", n.Who) + " was revoked"
 	}
 	what := fmt.Sprintf("request %s (%s)", n.Case.ID()[:8], Subject(*n.Case))
 	switch n.Kind {
@@ -99,7 +99,7 @@ func Stop(n news.News) remedy.Remedy {
 	case len(n.Charter.Guardians) > 0:
 		return remedy.Stepf("any guardian can undo it: %v", remedy.Command{"guardian", "undo", n.Case.ID()[:8]})
 	}
-	return remedy.Stepf("the owner and every device with full rights can undo it: %v", remedy.Command{"release", "undo", n.Case.ID()[:8]})
+	return remedy.Stepf("the owner and every machine with full rights can undo it: %v", remedy.Command{"trash", "undo", n.Case.ID()[:8]})
 }
 
 // changes lists what one charter has that the one before had not, and the other way round.

@@ -17,7 +17,7 @@ import (
 
 // This file holds the words for a vault without a network. They leave no event out.
 
-// Voice words news for one reader. The zero value has the words that JSON and pipes carry.
+// Voice words news for one reader. The zero value has the words that JSON, alarms and --verbose carry.
 type Voice struct {
 	Store situation.Store // if it is the vault's only one, the reader knows only disks
 	Own   local.Recorded  // see Lines

@@ -1,6 +1,6 @@
 package prose
 
-// Terms returns one of the two wordings of a sentence. A nil Choice takes that of a network, which JSON and pipes carry.
+// Terms returns one of the two wordings of a sentence. A nil Terms takes that of a network, which JSON carries.
 type Terms func(network, disks string) string
 
 // Of returns the chosen wording.

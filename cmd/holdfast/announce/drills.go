@@ -11,6 +11,6 @@ import (
 // ForwardDrills enters the results of drills that this device has not reported yet.
 func ForwardDrills(ctx context.Context, a *cli.App, s *vault.Session) {
 	if err := drillbook.Forward(ctx, s.Replica.Home, s.Replica.Profile, drillbook.MembersOf(s.Replica)); err != nil {
-		a.Warn("this machine's drill report is not in the %s: %v", a.ErrTerms("ledger", "vault"), err)
+		a.Warn("this machine's drill report is not in the vault: %v", err)
 	}
 }

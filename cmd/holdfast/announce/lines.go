@@ -14,12 +14,9 @@ func VoiceOf(s *vault.Session) newstext.Voice {
 	return newstext.Voice{Store: situation.Of(s.Replica.Home.Dir, s.Replica.Charter()), Own: local.LoadRecorded(s.Replica.Home.VaultDir(s.Replica.Name()))}
 }
 
-// IsForPerson reports whether a stream gets news in a person's words. JSON, a pipe and --verbose get each event in full.
-func IsForPerson(a *cli.App, isTerminal bool) bool { return isTerminal && !a.JSON && a.Verbose == 0 }
-
-// LinesFor returns the lines that a stream gets.
-func LinesFor(a *cli.App, isTerminal bool, s *vault.Session, list []news.News) []newstext.Line {
-	if len(list) == 0 || !IsForPerson(a, isTerminal) {
+// LinesFor returns the lines of some news. JSON and --verbose get each event in full.
+func LinesFor(a *cli.App, s *vault.Session, list []news.News) []newstext.Line {
+	if len(list) == 0 || a.WantsDetails() {
 		return newstext.Voice{}.Lines(list)
 	}
 	return VoiceOf(s).Lines(list)

@@ -61,7 +61,7 @@ func AnyOpen(list []news.News) bool {
 
 // showNews writes the first news to standard error. Open events come first, and then those of other machines.
 func showNews(a *cli.App, s *vault.Session, list []news.News) {
-	lines := LinesFor(a, cli.Terminal(a.Err), s, list)
+	lines := LinesFor(a, s, list)
 	if slices.ContainsFunc(lines, func(l newstext.Line) bool { return l.IsOwn }) {
 		slices.SortStableFunc(lines, func(x, y newstext.Line) int {
 			return cmp.Or(falseFirst(!x.Open, !y.Open), falseFirst(x.IsOwn, y.IsOwn))
@@ -76,7 +76,7 @@ func showNews(a *cli.App, s *vault.Session, list []news.News) {
 			cli.Writef(a.Err, "news: and %d more\n", len(lines)-mostNews)
 			break
 		}
-		a.Tell("news: " + ForErr(a, a.Sprintf("%v", line.Text)))
+		a.Tell("news: " + a.Sprintf("%v", line.Text))
 	}
 }
 

@@ -42,7 +42,7 @@ func (o *Owner) ReviewChange(ctx context.Context, s *vault.Session, waiting char
 		return err
 	}
 	if k.Request.Rescues() {
-		a.Say("takes effect now: %s", a.ErrTerms("new vote keys for the seats that have lost theirs", "the new disk takes over from the lost one"))
+		a.Say("takes effect now: %s", a.Terms("new vote keys for the seats that have lost theirs", "the new disk takes over from the lost one"))
 	}
 	next, _ := k.Successor(s.Replica.Charter())
 	if next.StrictHolds > 0 && !s.Replica.Chain().AllowedStrictHolds(s.Replica.Charter()) {

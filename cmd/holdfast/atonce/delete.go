@@ -99,7 +99,7 @@ func (d Deletion) Announce(a *cli.App) {
 		a.Say("%s", d.stayingText())
 	}
 	if !d.Handover.IsZero() {
-		cost := a.ErrTerms("this skips the retention, so friends can take seats only after",
+		cost := a.Terms("this skips the retention, so friends can take seats only after",
 			"if you plan to turn this store into a network, that must then wait until")
 		a.Say("%s %s", cost, d.Handover.Local().Format(time.DateOnly))
 	}

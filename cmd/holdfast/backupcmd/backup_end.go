@@ -58,10 +58,10 @@ func backupEnd(a *cli.App, req backup.Request, r backup.Result) error {
 
 // awayText says what is still to be placed, and whether that happens by itself.
 func awayText(a *cli.App, r backuprun.Result) remedy.Remedy {
-	if a.ErrHidesNetwork() {
+	if a.HidesNetwork() {
 		return remedy.Stepf("some spare data is still to be written, and the snapshot is safe until then; %v says what the disks need", remedy.Command{"status"})
 	}
-	d, why := r.Durability, ""
+	why := ""
 	switch down := r.Refused.Others(r.Silent); len(down) {
 	case 0:
 	case 1:
@@ -74,7 +74,5 @@ func awayText(a *cli.App, r backuprun.Result) remedy.Remedy {
 	if len(r.Full) > 0 {
 		why, by = why+" (no room at "+prose.Some(r.Full)+")", remedy.Stepf("%v says what that takes", remedy.Command{"status"})
 	}
-	piped := remedy.Stepf("%s still to be placed%s; %v, and the margin is safe until then: at least %d of %d shards of each segment, of which any %d rebuild it",
-		prose.Plural(d.Missing, "shard"), why, by, d.MinShards, d.N, d.K)
-	return remedy.Remedy{Text: a.ErrWords(a.Sprintf("%v", piped), a.Sprintf("some spare data is still to be placed%s; %v, and the snapshot is safe until then", why, by))}
+	return remedy.Stepf("some spare data is still to be placed%s; %v, and the snapshot is safe until then", why, by)
 }

@@ -19,7 +19,7 @@ func printBackup(a *cli.App, b backuprun.Backup, r backuprun.Result, took time.D
 			a.Printf("snapshot %s  %s  %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSpan(took))
 			a.Printf("%s read, %s after compression, %s sent with redundancy\n", prose.FormatSize(m.BytesRead), prose.FormatSize(s.Stored), prose.FormatSize(m.BytesPlaced-m.BytesBuilt))
 			if m.BytesBuilt > 0 {
-				a.Printf("the %s built another %s of redundancy\n", a.OutTerms("nodes", "store"), prose.FormatSize(m.BytesBuilt))
+				a.Printf("the %s built another %s of redundancy\n", a.Terms("nodes", "store"), prose.FormatSize(m.BytesBuilt))
 			}
 			a.Printf("%v\n", plainlyDurable(d, a.Diagnosis().UsesStore()))
 		} else { // scripts read these lines

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/bucket/tablestore"
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
@@ -206,7 +205,7 @@ func waiting(a *cli.App, d bucketvault.Deleted, ch ledger.Charter) error {
 		return nil
 	}
 	k := d.Waiting[0]
-	state := cli.Waiting{Err: fmt.Errorf("deletion requested (%.8s); %s", k.ID(), announce.ForErr(a, newstext.WaitsFor(k, ch)))}
+	state := cli.Waiting{Err: fmt.Errorf("deletion requested (%.8s); %s", k.ID(), newstext.WaitsFor(k, ch))}
 	return exit.WithRemedy(state, exit.Forbidden,
 		remedy.Stepf("the gateway that writes carries it out within a day after it has passed; or then run %v", remedy.Command{"release", "run", fmt.Sprintf("%.8s", k.ID())}))
 }

@@ -101,7 +101,7 @@ func explainNoWork(ctx context.Context, a *cli.App, s *vault.Session, plan *comp
 	if plan.Later.Segments > 0 {
 		return explainNoRoom(ctx, a, s, plan.Later, f.Apply)
 	}
-	a.Say("nothing to repack on this %s", a.ErrTerms("device", "machine"))
+	a.Say("nothing to repack on this machine")
 	atonce.AdviseAfterCompact(ctx, a, s, f.Phrase, maxUnused)
 	return nil
 }
@@ -174,8 +174,8 @@ func printPendingSpace(a *cli.App, p compact.Pending) {
 		if p.Until.IsZero() {
 			a.Printf("later   %s of deleted snapshots are not freed yet; --apply frees them, or else the next deletion\n", prose.FormatSize(p.Bytes))
 		} else {
-			a.Printf("later   snapshots in the trash keep old %s until %s; run %v again after that\n",
-				a.OutTerms("segments", "data"), typed.FormatTime(p.Until), remedy.Command{"compact", "--apply"})
+			a.Printf("later   snapshots in the trash keep old data until %s; run %v again after that\n",
+				typed.FormatTime(p.Until), remedy.Command{"compact", "--apply"})
 		}
 	})
 }
@@ -201,10 +201,10 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 		}
 		if plan.Segments > 0 {
 			size := prose.FormatSize(plan.Size)
-			a.Printf("repack  %s; new IDs and a new retention period for %s\n", a.OutTerms(prose.Plural(plan.Segments, "segment")+" of "+size+" in all", size), prose.Plural(plan.Snapshots, "snapshot"))
+			a.Printf("repack  %s; new IDs and a new retention period for %s\n", a.Terms(prose.Plural(plan.Segments, "segment")+" of "+size+" in all", size), prose.Plural(plan.Snapshots, "snapshot"))
 			a.Printf("move    at least %s read, about %s sent with redundancy\n", prose.FormatSize(plan.Read), prose.FormatSize(plan.Send))
 		}
-		a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.OutTerms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
+		a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.Terms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
 		a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
 		if plan.Later.Segments > 0 {
 			a.Printf("part    the nodes have room for only a part now; when its space is free, run %v again for about %s more\n",
@@ -223,7 +223,7 @@ func printOtherGain(a *cli.App, o compact.Other) {
 		if o.Revoked {
 			next = remedy.Stepf("it is revoked, so only %v frees them", remedy.Command{"forget"})
 		}
-		a.Printf("device %s has about %s to free%s: %v\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.OutTerms(" in "+prose.Plural(o.Segments, "segment"), ""), next)
+		a.Printf("device %s has about %s to free%s: %v\n", prose.OneLine(o.Device), prose.FormatSize(o.Freed()), a.Terms(" in "+prose.Plural(o.Segments, "segment"), ""), next)
 	})
 }
 

@@ -115,7 +115,7 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 	} else {
 		err = rewriteAndRequest(ctx, a, s, plan, f.forget)
 	}
-	if changes && a.ErrHidesNetwork() {
+	if changes && a.HidesNetwork() {
 		adviseExcluding(a, s, plan, f.patterns)
 	}
 	isUnread := len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil
@@ -207,7 +207,7 @@ func printFinding(a *cli.App, f *carry.Finding) {
 		if f.Matches > 0 {
 			a.Printf("  %s, %s\n", prose.Plural(int(f.Files), "file"), prose.FormatSize(f.Bytes))
 		} else if f.Shares {
-			a.Printf("  %s with an excluded file\n", a.OutTerms("shares a segment", "has data that is stored together"))
+			a.Printf("  has data that is stored together with an excluded file\n")
 		}
 		for _, p := range f.Copies {
 			a.Printf("  the same content, or a part of it, stays in %s\n", cli.FileName([]byte(p)))
@@ -253,8 +253,8 @@ func sumUpRewrite(a *cli.App, plan *carry.Rewrite, applied bool) {
 		case going == 0 && stays:
 			a.Say("nothing can be rewritten now")
 		case going == 0:
-			a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in %v, or %s with another snapshot",
-				remedy.Command{"trash", "list"}, a.ErrTerms("share a segment", "are stored together"))
+			a.Say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in %v, or while it is stored together with another snapshot",
+				remedy.Command{"trash", "list"})
 		case !applied:
 			deleting.SayWhatCopiesKeep(a)
 			a.Say("%s would be replaced; nothing was changed; next: run the same command with --apply", prose.Plural(going, "snapshot"))

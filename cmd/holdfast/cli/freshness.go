@@ -9,7 +9,7 @@ import (
 
 const WentBack = "the operators show less than this machine has seen before"
 
-// PlainlyNewest is NewestFound for a terminal, behind a separator. It is empty if there is no doubt.
+// PlainlyNewest is a short NewestFound, behind a separator. It is empty if there is no doubt.
 func PlainlyNewest(st poll.Standing) string {
 	switch {
 	case len(st.Older) > 0:
@@ -20,10 +20,10 @@ func PlainlyNewest(st poll.Standing) string {
 	return "; newer ones may exist: " + st.Shortfall()
 }
 
-// PlainlyNewest is the function of that name in the terms of standard error.
+// PlainlyNewest is the function of that name in the terms of this command.
 func (a *App) PlainlyNewest(st poll.Standing) string {
 	text := PlainlyNewest(st)
-	if text == "" || !a.ErrHidesNetwork() {
+	if text == "" || !a.HidesNetwork() {
 		return text
 	}
 	return "; " + a.NewestFound(st)

@@ -178,7 +178,7 @@ func (a *App) WarnOfMove(s *vault.Session) {
 // WarnStanding says what a reader has to know about how new its view is.
 func (a *App) WarnStanding(st poll.Standing) {
 	doubts := st.Doubts()
-	if len(doubts) > 0 && a.ErrHidesNetwork() {
+	if len(doubts) > 0 && a.HidesNetwork() {
 		doubts = []string{a.NewestFound(st)}
 	}
 	for _, doubt := range doubts {
@@ -190,7 +190,7 @@ func (a *App) WarnStanding(st poll.Standing) {
 			where = "behind"
 		}
 		a.WarnAs(messages.WarnClock, "this machine's clock is %s %s %s; correct this machine's clock", prose.FormatSpan(st.Clock.Abs()), where,
-			a.ErrTerms("those of the vault's operators; their time is used", "that of the store, whose time is used"))
+			a.Terms("those of the vault's operators; their time is used", "that of the store, whose time is used"))
 	}
 }
 

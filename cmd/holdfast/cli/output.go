@@ -174,7 +174,7 @@ func (a *App) Fail(err error) int {
 		a.Tell("next: " + prose.OneLine(hint))
 		return e.Exit.Code
 	}
-	if a.Everyday || a.ErrHidesNetwork() {
+	if a.Everyday || a.HidesNetwork() {
 		e.Message = a.reword(e.Message, err)
 	}
 	a.Tell("error: " + failure.Shorten(prose.OneLine(e.Message), errorRoom(e.Exit, err)))

@@ -12,8 +12,8 @@ import (
 	"holdfast/vault/failure"
 )
 
-// This file holds the one rule for the words of a person who has no network: on a terminal, and without --verbose, a
-// command about his own store speaks of disks and data. JSON and pipes keep the terms of a network.
+// This file holds the one rule for the words of a person who has no network: without --verbose or --json, a command
+// about the own store speaks of disks and data. The kind of stream does not matter.
 
 // SetOwnStore says whether the command is about one person's store, with no other machine in it. Opening a vault sets
 // it too. It also holds for the commands that run this one, since they report its error.
@@ -23,33 +23,24 @@ func (a *App) SetOwnStore(isOwn bool) {
 	}
 }
 
-// OutHidesNetwork reports whether results speak only of disks and data.
-func (a *App) OutHidesNetwork() bool { return a.hidesNetwork() && Terminal(a.Out) }
+// HidesNetwork reports whether messages speak only of disks and data.
+func (a *App) HidesNetwork() bool { return a.ownStore.Load() && !a.WantsDetails() }
 
-// ErrHidesNetwork is OutHidesNetwork for status lines, warnings, errors and hints.
-func (a *App) ErrHidesNetwork() bool { return a.hidesNetwork() && Terminal(a.Err) }
+// OmitsNetworkRows reports whether a report takes its short form, without the rows and columns about nodes. A pipe
+// keeps them, since scripts may parse it.
+func (a *App) OmitsNetworkRows() bool { return a.HidesNetwork() && Terminal(a.Out) }
 
-func (a *App) hidesNetwork() bool { return a.ownStore.Load() && !a.wantsDetails() }
-
-func (a *App) wantsDetails() bool {
+// WantsDetails reports whether this command, or one that runs it, has --json or --verbose.
+func (a *App) WantsDetails() bool {
 	if a.JSON || a.Verbose > 0 {
 		return true
 	}
-	return a.outer != nil && a.outer.wantsDetails()
+	return a.outer != nil && a.outer.WantsDetails()
 }
 
-// OutTerms chooses the wording of a result.
-func (a *App) OutTerms(network, disks string) string {
-	return chooseTerms(a.OutHidesNetwork(), network, disks)
-}
-
-// ErrTerms chooses the wording of a status line, a warning, an error or a hint.
-func (a *App) ErrTerms(network, disks string) string {
-	return chooseTerms(a.ErrHidesNetwork(), network, disks)
-}
-
-func chooseTerms(hidesNetwork bool, network, disks string) string {
-	if hidesNetwork {
+// Terms chooses between the two wordings of a sentence for which no single one is true of a network and of disks.
+func (a *App) Terms(network, disks string) string {
+	if a.HidesNetwork() {
 		return disks
 	}
 	return network
@@ -60,7 +51,7 @@ func chooseTerms(hidesNetwork bool, network, disks string) string {
 func (a *App) sessionWarnings() (choose prose.Terms, warn func(string)) {
 	var isPrinted sync.Map // by the wording for disks
 	choose = func(network, disks string) string {
-		if !a.ErrHidesNetwork() {
+		if !a.HidesNetwork() {
 			return network
 		}
 		isPrinted.LoadOrStore(disks, new(atomic.Bool))
@@ -75,7 +66,7 @@ func (a *App) sessionWarnings() (choose prose.Terms, warn func(string)) {
 
 // reword words the errors that a message quotes for a person.
 func (a *App) reword(message string, err error) string {
-	if a.ErrHidesNetwork() {
+	if a.HidesNetwork() {
 		return failure.RewordForDisks(message, err)
 	}
 	return failure.Reword(message, err)
@@ -85,7 +76,7 @@ func (a *App) reword(message string, err error) string {
 func (a *App) hintForDisks(err error) remedy.Plan {
 	plan := exit.PlanOf(err)
 	at := slices.IndexFunc(plan, func(r remedy.Remedy) bool { return r.Kind == situation.NodesReturn || r.Kind == exit.AwaitQuorum })
-	if at < 0 || !a.ErrHidesNetwork() {
+	if at < 0 || !a.HidesNetwork() {
 		return exit.Explain(err).Hint
 	}
 	plan[at] = remedy.Stepf("%v says what the disks need; then run the same command again", remedy.Command{"status"}).As(plan[at].Kind)

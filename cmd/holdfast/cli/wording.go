@@ -10,23 +10,19 @@ import (
 	"holdfast/internal/visible"
 )
 
-// This file holds what differs between a pipe and a terminal. Scripts may parse a pipe, so it keeps whole lines
-// in their released words. A terminal gets lines that fit, in words that a beginner knows.
+// This file holds what differs between a pipe and a terminal. A pipe keeps whole lines and its columns, and a
+// terminal gets lines that fit.
 
 // DefaultWidth is assumed for a layout if the terminal's width is unknown.
 const DefaultWidth = 80
 
-// OutWords chooses the wording of a result.
-func (a *App) OutWords(piped, plain string) string { return a.words(Terminal(a.Out), piped, plain) }
-
-// ErrWords chooses the wording of a status line, a warning or a hint.
-func (a *App) ErrWords(piped, plain string) string { return a.words(Terminal(a.Err), piped, plain) }
-
-func (a *App) words(terminal bool, piped, plain string) string {
-	if terminal && !a.JSON {
-		return plain
+// Column returns a value for a column of a table. Scripts may parse a pipe, so it keeps the released value, where a
+// terminal shows a label that a beginner knows. Sentences are worded once, and never go through here.
+func (a *App) Column(value, label string) string {
+	if Terminal(a.Out) {
+		return label
 	}
-	return piped
+	return value
 }
 
 // PrintFolded writes a line of results. A terminal gets it broken between words, with hang before each further part.

@@ -56,7 +56,7 @@ func TestDeviceWithoutRightsHearsNews(t *testing.T) {
 	s.Run(0, "forget", "latest", "--apply", "--phrase-file", s.Kit)
 	s.On("web")
 	_, errs := s.Run(13, backup...)
-	s.Has(errs, "release undo")
+	s.Has(errs, "trash undo")
 
 	enrol("full", "second invite")
 	s.Run(0, "news", "--seen")
@@ -68,7 +68,7 @@ func TestDeviceWithoutRightsHearsNews(t *testing.T) {
 	s.On("web")
 	for _, command := range [][]string{backup, {"snapshots"}, {"status"}, {"news"}} {
 		_, errs := s.Run(13, command...)
-		s.Has(errs, "release undo", "the device was revoked")
+		s.Has(errs, "trash undo", "the device was revoked")
 	}
 	s.Has(s.Read(s.Path("metrics")), `kind="release"} 1`)
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/newstext"
 	"holdfast/internal/typed"
@@ -16,7 +15,7 @@ func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
 	a.Report(CaseMessageOf(k, ch), func() {
 		state, why := StateOf(a, k)
 		if why != "" {
-			why = "  (" + announce.ForOut(a, why) + ")"
+			why = "  (" + why + ")"
 		}
 		if all := newstext.Wanted(k, ch); len(all) > 0 {
 			why += "  changes: " + strings.Join(all, ", ")
@@ -27,10 +26,10 @@ func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
 		// The bar keeps a long reason from posing as one of the facts below it.
 		subject := newstext.Subject(k)
 		if k.Request.Kind == ledger.RequestCharter && !k.Request.Rescues() { // a released column
-			subject = a.OutWords("a new charter", subject)
+			subject = a.Column("a new charter", subject)
 		}
 		a.PrintFolded(UnderLine+"| ", fmt.Sprintf("%s  %-9s  %-14s  asked for by %s at %s%s", k.ID()[:8], state, subject,
-			announce.ForOut(a, newstext.Asker(k, ch)), typed.FormatTime(ledger.Time(k.Request.Clock)), why))
+			newstext.Asker(k, ch), typed.FormatTime(ledger.Time(k.Request.Clock)), why))
 	})
 }
 
@@ -38,13 +37,13 @@ func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
 // out, or a request vetoed, where members, pipes and JSON call it void.
 func StateOf(a *cli.App, k requests.Case) (state, why string) {
 	if k.Enacted {
-		return a.OutWords(string(k.State), "done"), a.OutWords(k.Why, "it was carried out")
+		return a.Column(string(k.State), "done"), "it was carried out"
 	}
 	if k.State == ledger.StateVoid && k.EndedBy != "" {
-		return a.OutWords(string(k.State), string(ledger.StateVetoed)), "vetoed by " + k.EndedBy
+		return a.Column(string(k.State), string(ledger.StateVetoed)), "vetoed by " + k.EndedBy
 	}
-	if k.State == ledger.StateCertified {
-		return a.OutTerms(string(k.State), "done"), k.Why
+	if k.State == ledger.StateCertified && a.OmitsNetworkRows() {
+		return "done", k.Why
 	}
 	return string(k.State), k.Why
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
@@ -43,7 +42,7 @@ func PrintFacts(a *cli.App, indent string, k requests.Case, ch ledger.Charter, f
 	if k.State.Open() {
 		wants = "wants"
 	}
-	who := announce.ForOut(a, newstext.Asker(k, ch))
+	who := newstext.Asker(k, ch)
 	who = strings.ToUpper(who[:1]) + who[1:]
 	if k.Request.Kind == ledger.RequestCharter {
 		s.line("%s %s to change the vault's rules.", who, wants)
@@ -322,8 +321,8 @@ func PrintNext(a *cli.App, indent string, k requests.Case, ch ledger.Charter, f 
 	case n.Step == requests.StepTrash:
 		s.line("Next: the data is erased, unless the deletion is undone before %s.", typed.FormatTime(f.UndoUntil))
 	case n.Trash > 0:
-		s.line("Next: %s. Once carried out, it can be undone for %s.", announce.ForOut(a, newstext.WaitsFor(k, ch)), prose.FormatSpan(n.Trash))
+		s.line("Next: %s. Once carried out, it can be undone for %s.", newstext.WaitsFor(k, ch), prose.FormatSpan(n.Trash))
 	default:
-		s.line("Next: %s. Once carried out, only another change can reverse it.", announce.ForOut(a, newstext.WaitsFor(k, ch)))
+		s.line("Next: %s. Once carried out, only another change can reverse it.", newstext.WaitsFor(k, ch))
 	}
 }

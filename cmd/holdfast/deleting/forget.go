@@ -92,7 +92,7 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 	asked, err := s.Requests.Request(ctx, leave, f.Reason, owner)
 	for _, one := range asked {
 		a.Report(requestMessage{Request: one.Request.Hex(), Kind: one.Kind, Snapshots: one.Targets, Members: one.Kept}, func() {
-			stored := a.ErrTerms(", stored by "+prose.Plural(one.Kept, a.ErrWords("member", "operator")), "")
+			stored := a.Terms(", stored by "+prose.Plural(one.Kept, "operator"), "")
 			a.Say("asked to delete %s: request %.8s%s", prose.Plural(one.Targets, "snapshot"), one.Request.Hex(), stored)
 		})
 	}

@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/newstext"
-	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
@@ -26,7 +24,7 @@ func LongOf(stance ledger.Stance) string {
 			"have approved, the cooling-off period begins, during which any of them can still veto."
 	}
 	return "Signs your veto. One guardian's veto ends a request. In a vault without guardians, the owner and\n" +
-		"every device with full rights can veto; a request that only renews vote keys needs the owner's veto.\n" +
+		"every machine with full rights can veto; a request that only renews vote keys needs the owner's veto.\n" +
 		"With guardians and version 2 of the rules, the owner can veto deletions too.\n" +
 		"The owner's words (--phrase-file) work on any machine, also a revoked or a new one."
 }
@@ -38,8 +36,8 @@ func printOpinion(a *cli.App, k requests.Case, ch ledger.Charter, m opinionMessa
 	}
 	a.Report(m, func() {
 		past := map[ledger.Stance]string{ledger.Approve: "approved", ledger.Veto: "vetoed"}[stance]
-		stored := fmt.Sprintf(": %d of %d %s have it", kept, k.Members, a.OutWords("members", "operators"))
-		a.Printf("%s request %s (%s)%s\n", past, k.ID()[:8], announce.ForOut(a, newstext.Subject(k)), a.OutTerms(stored, ""))
+		stored := fmt.Sprintf(": %d of %d operators have it", kept, k.Members)
+		a.Printf("%s request %s (%s)%s\n", past, k.ID()[:8], newstext.Subject(k), a.Terms(stored, ""))
 		if all := newstext.Wanted(k, ch); len(all) > 0 && stance == ledger.Approve {
 			a.Say("you approved: %s; if you did not mean to, veto the request", strings.Join(all, ", "))
 		}
@@ -48,14 +46,12 @@ func printOpinion(a *cli.App, k requests.Case, ch ledger.Charter, m opinionMessa
 
 func printUndone(a *cli.App, k requests.Case, releases int) {
 	a.Report(undoneMessage{Request: k.ID(), Releases: releases}, func() {
-		a.Printf("undid %s of request %s; its snapshots are back\n", a.OutWords(prose.Plural(releases, "release"), "the deletion"), k.ID()[:8])
+		a.Printf("undid the deletion of request %s; its snapshots are back\n", k.ID()[:8])
 		SayAfterUndo(a)
 	})
 }
 
 // SayAfterUndo follows an undo, which asks the members and no holder.
 func SayAfterUndo(a *cli.App) {
-	a.Say("%s", a.ErrWords(a.Sprintf("shards in the trash are not audited or repaired; run %v on one of the vault's devices in an hour, when all holders have taken them back",
-		remedy.Command{"check"}),
-		a.Sprintf("data in the trash is not repaired; in an hour, check it on one of the vault's machines: %v", remedy.Command{"check"})))
+	a.Say("data in the trash is not repaired; in an hour, check it on one of the vault's machines: %v", remedy.Command{"check"})
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
@@ -68,7 +67,7 @@ func Review(ctx context.Context, a *cli.App, v *visit.Visit, name string, all bo
 		if v.HasApproved(open[0]) {
 			next = remedy.Stepf("you have approved it; %v%v", newstext.Veto(open[0], ch), newstext.HowToComplete(open[0]))
 		}
-		a.Say("1 request open%s; %s", in, announce.ForErr(a, a.Sprintf("%v", next)))
+		a.Say("1 request open%s; %v", in, next)
 	default:
 		a.Say("%s open%s; to veto one: %v; to approve one: %v",
 			prose.Plural(len(open), "request"), in, remedy.Command{"guardian", "veto", "REQUEST"}, remedy.Command{"guardian", "approve", "REQUEST"})

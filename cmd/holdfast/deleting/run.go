@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
@@ -45,8 +44,8 @@ func RunAll(ctx context.Context, a *cli.App, s *vault.Session, meant func(reques
 		return err
 	}
 	k, ch := waiting[0], s.Replica.Charter()
-	state := cli.Waiting{Err: WaitsFor(k), Text: fmt.Sprintf("deletion requested (%.8s); %s", k.ID(), announce.ForErr(a, newstext.WaitsFor(k, ch)))}
-	return exit.WithHint(state, exit.Forbidden, "run the same command again when the request has passed; "+announce.ForErr(a, a.Sprintf("%v", newstext.WhoMayVeto(k, ch))))
+	state := cli.Waiting{Err: WaitsFor(k), Text: fmt.Sprintf("deletion requested (%.8s); %s", k.ID(), newstext.WaitsFor(k, ch))}
+	return exit.WithRemedy(state, exit.Forbidden, remedy.Stepf("run the same command again when the request has passed; %v", newstext.WhoMayVeto(k, ch)))
 }
 
 // CarryOut carries out the requests that have passed, of those that are meant, and returns
@@ -88,13 +87,12 @@ func printCarried(a *cli.App, done requests.Carried, k requests.Case) {
 	}
 	a.Report(releasedMessageOf(done, k), func() {
 		snapshots := prose.Plural(len(k.Request.Targets), "snapshot")
-		a.Printf("%s by request %.8s\n", a.OutWords("released "+snapshots+" and "+prose.Plural(done.Segments, "segment"), "moved "+snapshots+" to the trash"), done.Request.Hex())
+		a.Printf("moved %s to the trash by request %.8s\n", snapshots, done.Request.Hex())
 		if len(k.Deleting()) > 0 {
 			a.Say("this request had already deleted the snapshots, and their trash period does not restart: see %v", remedy.Command{"trash", "list"})
 			return
 		}
-		a.Say("%s", announce.ForErr(a, a.Sprintf("%s keep the data until the trash period ends; to bring it back: %v",
-			a.ErrTerms("nodes", "the disks"), remedy.Command{"release", "undo", done.Request.Hex()[:8]})))
+		a.Say("the data is kept until the trash period ends; to bring it back: %v", remedy.Command{"trash", "undo", done.Request.Hex()[:8]})
 	})
 }
 

@@ -53,7 +53,7 @@ func Open(ctx context.Context, a *cli.App, f Flags, key offline.Config) (_ *Copy
 	if err := c.read(f, key.Vault); err != nil {
 		return nil, nil, err
 	}
-	cfg := download.Config{Dir: cli.Absolute(f.CopyTo), AsOf: c.AsOf, Key: key, Limit: int64(a.Down), Warn: a.Warn, Terms: a.ErrTerms}
+	cfg := download.Config{Dir: cli.Absolute(f.CopyTo), AsOf: c.AsOf, Key: key, Limit: int64(a.Down), Warn: a.Warn, Terms: a.Terms}
 	if c.AsOf.IsZero() && f.CopyTo == "" {
 		cfg.InPlace = c.Address.Folder()
 	}

@@ -84,12 +84,12 @@ func (c *Copy) printListed() {
 
 func (c *Copy) warnOfUnusable() {
 	if c.Unusable > 0 {
-		c.app.Warn("left out: %s of the %s without a version that verifies; they are junk, or else damaged, and a snapshot may be missing",
-			prose.Plural(c.Unusable, "file"), c.app.ErrTerms("ledger", "history"))
+		c.app.Warn("left out: %s of the history without a version that verifies; they are junk, or else damaged, and a snapshot may be missing",
+			prose.Plural(c.Unusable, "file"))
 	}
 	if c.Unnamed > 0 {
 		c.app.Warn("left out: %s that no entry names; they are junk, or of a newer snapshot that has not fully reached the copy",
-			prose.Plural(c.Unnamed, c.app.ErrTerms("segment", "block")))
+			prose.Plural(c.Unnamed, "block"))
 	}
 }
 
@@ -99,7 +99,7 @@ func (c *Copy) printPlan(part string, cost download.Cost, restored int64) {
 	a.Record(downloadMessage{part, cost.Files, cost.Bytes, restored})
 	switch {
 	case cost.Files > 0:
-		a.Annotatef("to download for %s: %s in %s\n", a.OutTerms(part, forDisks(part)), prose.FormatSize(cost.Bytes), prose.Plural(int(cost.Files), "file"))
+		a.Annotatef("to download for %s: %s in %s\n", a.Terms(part, forDisks(part)), prose.FormatSize(cost.Bytes), prose.Plural(int(cost.Files), "file"))
 	case part == Data:
 		a.Annotatef("to download for %s: nothing\n", part)
 	}
@@ -135,7 +135,7 @@ func (c *Copy) offerAsOf(ledger download.Cost) {
 	const large = 64 << 20
 	if ledger.Bytes > large && c.AsOf.IsZero() {
 		c.PrintUploads()
-		c.app.Warn("the %s takes %s; after a break-in much of that may be junk, which --as-of TIME leaves out", c.app.ErrTerms("ledger", "history"), prose.FormatSize(ledger.Bytes))
+		c.app.Warn("the history takes %s; after a break-in much of that may be junk, which --as-of TIME leaves out", prose.FormatSize(ledger.Bytes))
 	}
 }
 
@@ -149,7 +149,7 @@ func (c *Copy) PrintUploads() {
 	a.Annotatef("uploads, by the %s; --as-of takes such a time:\n", clockOf(c.Address))
 	for _, u := range c.Uploads() {
 		a.Reportf(uploadMessage{cli.Time(u.First), cli.Time(u.Last), u.Bytes, u.Entries, u.Deletions, u.Charters, u.Markers, u.Overwrites},
-			"  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u, a.OutWords(a.OutTerms("charter", "rule change"), "rule change")))
+			"  %s  %9s  %s\n", typed.FormatTime(u.Last), prose.FormatSize(u.Bytes), describe(u))
 	}
 }
 
@@ -163,8 +163,8 @@ func clockOf(at remote.Address) string {
 	return "files' dates"
 }
 
-func describe(u download.Upload, charter string) string {
-	return counted(tally{u.Entries, "commit"}, tally{u.Deletions, "deletion"}, tally{u.Charters, charter},
+func describe(u download.Upload) string {
+	return counted(tally{u.Entries, "commit"}, tally{u.Deletions, "deletion"}, tally{u.Charters, "rule change"},
 		tally{u.Markers, "delete marker"}, tally{u.Overwrites, "overwrite"})
 }
 

@@ -43,7 +43,7 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 			s.Catalog.Examiner().Mark(c.Context(), all)
 			printSnapshotList(a, all, list)
 			snaps.TellUnmatchedFilter(c.Context(), s, f, a.Say)
-			a.Say("%s%s", prose.Plural(len(all), "snapshot"), a.ErrWords("; "+a.NewestFound(st), a.PlainlyNewest(st)))
+			a.Say("%s%s", prose.Plural(len(all), "snapshot"), a.PlainlyNewest(st))
 			if s.Catalog.HasBuckets() {
 				a.Say("the vault has buckets, which are no snapshots: %v", remedy.Command{"bucket", "list"})
 			}

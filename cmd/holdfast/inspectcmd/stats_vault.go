@@ -131,7 +131,7 @@ func (v vaultSizes) print(a *cli.App) {
 	a.Printf(row, "stored for", "needs", "adds", "with redundancy")
 	var all space.Part
 	for _, p := range v.Space {
-		if p.Needed+p.Bytes == 0 && a.OutHidesNetwork() {
+		if p.Needed+p.Bytes == 0 && a.OmitsNetworkRows() {
 			continue
 		}
 		a.Printf(row, reasonText(p.Reason), prose.FormatSize(p.Needed), prose.FormatSize(p.Bytes), prose.FormatSize(p.Coded))

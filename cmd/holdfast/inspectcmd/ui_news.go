@@ -16,7 +16,7 @@ func newsForPage(ctx context.Context, s *vault.Session) overview.News {
 	l, err := announce.List(ctx, a, s, false)
 	all := overview.News{MayLack: err != nil || !l.IsComplete() || a.ToldCount() > 0}
 	for _, line := range announce.VoiceOf(s).Lines(l.News) {
-		all.Events = append(all.Events, overview.Event{Time: line.Time, Kind: line.Kind, Text: announce.Plain(a.Sprintf("%v", line.Text))})
+		all.Events = append(all.Events, overview.Event{Time: line.Time, Kind: line.Kind, Text: a.Sprintf("%v", line.Text)})
 	}
 	return all
 }

@@ -108,7 +108,7 @@ func (e *examination) network(ctx context.Context) (err error) {
 		return err
 	}
 	if _, enrolled := s.Replica.History.Grants[s.Replica.Device()]; !enrolled {
-		e.note(node.Bad, "grant", hintEnrolAgain(), "%s not list this device", e.a.OutTerms("the members do", "the store does"))
+		e.note(node.Bad, "grant", hintEnrolAgain(), "%s not list this device", e.a.Terms("the members do", "the store does"))
 		return nil
 	}
 	g.Name = s.Replica.History.DeviceRef(s.Replica.Device())
@@ -187,7 +187,7 @@ func (e *examination) room(f health.Facts) {
 	}
 	switch text := health.RoomText(room); {
 	case !room.Known:
-		e.note(node.Skipped, "quota", remedy.Command{"status"}.Step(), "the room cannot be measured while too few %s take data", e.a.OutTerms("nodes", "disks"))
+		e.note(node.Skipped, "quota", remedy.Command{"status"}.Step(), "the room cannot be measured while too few %s take data", e.a.Terms("nodes", "disks"))
 	case !room.Low():
 		e.good("quota", "%s", text)
 	case e.alone && !room.Quota:

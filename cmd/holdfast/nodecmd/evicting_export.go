@@ -97,7 +97,7 @@ func (e *exportCommand) findVolumes(ctx context.Context) (*disks.Set, error) {
 		}
 		from = append(from, v.Path)
 	}
-	return disks.Find(ctx, disks.Config{From: from, Warn: e.Warn, Terms: e.ErrTerms})
+	return disks.Find(ctx, disks.Config{From: from, Warn: e.Warn, Terms: e.Terms})
 }
 
 func (e *exportCommand) check(set *disks.Set, vaults []ident.CID) error {

@@ -138,8 +138,8 @@ func (a *adding) offerCalls(offer remote.CallOffer, failure error) error {
 
 // describeFriend says what the copy depends on. Space is zero in a dry run.
 func (a *adding) describeFriend(ctx context.Context, c offsite.Config, space remote.SpaceState) {
-	a.paragraph("Your friend cannot read the copy. His machine locks it, so root on this one cannot destroy it for " +
-		a.OutTerms("60 days", "at least 60 days") + ". That holds only if this machine can neither log in there nor write to that disk.")
+	a.paragraph("Your friend cannot read the copy. His machine locks it, so root on this one cannot destroy it for at least 60 days. " +
+		"That holds only if this machine can neither log in there nor write to that disk.")
 	need, err := offsite.Estimate(ctx, c)
 	if err != nil {
 		return

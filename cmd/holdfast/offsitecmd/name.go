@@ -15,7 +15,7 @@ func heading(a *cli.App, s destination.Settings) string {
 	if a.Verbose > 0 {
 		return s.Address.String()
 	}
-	return a.OutWords(s.Address.String(), s.Place())
+	return a.Column(s.Address.String(), s.Place())
 }
 
 // withVerbose gives a command the flag that heading obeys.

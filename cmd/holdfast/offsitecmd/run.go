@@ -174,7 +174,7 @@ func (r *running) noteHealing(result offsite.Result) {
 }
 
 func (r *running) lostText(segments int) string {
-	return r.ErrTerms(prose.Plural(segments, "segment"), "some data")
+	return r.Terms(prose.Plural(segments, "segment"), "some data")
 }
 
 func (r *running) one(ctx context.Context, record destination.Record) error {
@@ -199,7 +199,7 @@ func (r *running) one(ctx context.Context, record destination.Record) error {
 	r.tell(result, "complete")
 	r.warnOfSpace(record, result.Record)
 	if result.Unserved > 0 {
-		r.Warn("no %s has the proof of %s, so the copy keeps their data", r.ErrTerms("member", "disk"), prose.Plural(int(result.Unserved), "deletion"))
+		r.Warn("no %s has the proof of %s, so the copy keeps their data", r.Terms("member", "disk"), prose.Plural(int(result.Unserved), "deletion"))
 	}
 	if result.Fork.IsOpen() {
 		return r.errFork(result.Record)

@@ -27,7 +27,7 @@ func (p *Bar) away() string {
 		return ""
 	}
 	span := prose.FormatSpan(p.line.Away().Truncate(time.Second))
-	return p.App.ErrTerms("no node can be reached for "+span+"; waiting up to a day for the network to come back", "the store has not answered for "+span+"; waiting")
+	return p.App.Terms("no node can be reached for "+span+"; waiting up to a day for the network to come back", "the store has not answered for "+span+"; waiting")
 }
 
 // Placing is the progress shown for rows on their way to holders. A slow line takes minutes for one
@@ -53,7 +53,7 @@ func (p *Bar) tellHanging() {
 	p.hang = append(p.hang, news...)
 	p.mu.Unlock()
 	if len(news) > 0 {
-		p.Note("%s", p.App.ErrTerms(Hangs(news), partHangs))
+		p.Note("%s", p.App.Terms(Hangs(news), partHangs))
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 // SayMissing names the members that a command goes on without.
 func SayMissing(a *cli.App, st poll.Standing) {
-	if a.ErrHidesNetwork() { // the store has warned of a missing folder
+	if a.HidesNetwork() { // the store has warned of a missing folder
 		if len(st.Silent) > 0 && !a.Situation().HasFault() {
 			a.Say(partHangs)
 		}

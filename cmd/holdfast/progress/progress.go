@@ -182,7 +182,7 @@ func (p *Bar) silence(all []figures) string {
 		case s.OfCopy:
 			return "the off-site copy has made no progress for " + span + "; waiting"
 		case !p.App.Offline:
-			return p.App.ErrTerms("no node has", "the store has not") + " answered for " + span + "; waiting"
+			return p.App.Terms("no node has", "the store has not") + " answered for " + span + "; waiting"
 		}
 	}
 	return ""
@@ -201,7 +201,7 @@ func (p *Bar) draw() {
 		lines = append(lines, line(s.Name, all[i], width-1))
 	}
 	if text := p.silence(all); text != "" {
-		lines = append(lines, longest(width-1, text, p.App.ErrTerms("nodes are silent", "no answer")))
+		lines = append(lines, longest(width-1, text, "no answer"))
 	}
 	p.startLine()
 	var b strings.Builder

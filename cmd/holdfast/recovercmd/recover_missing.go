@@ -78,7 +78,7 @@ func (d *deadDisks) missing(ctx context.Context, f offlineFlags, readData bool) 
 	if err := d.judge(f, d.inspectChosen(ctx, f, readData)); err != nil {
 		return err
 	}
-	verdict := "no " + d.ErrTerms("shard", "piece") + " is missing; the files' data was not read, and --read-data verifies it"
+	verdict := "no piece is missing; the files' data was not read, and --read-data verifies it"
 	if readData {
 		verdict = allRead
 	}
@@ -122,7 +122,7 @@ func (d *deadDisks) inspectChosen(ctx context.Context, f offlineFlags, readData 
 	case f.namesSnapshot():
 		return nil
 	}
-	return cmp.Or(d.unsearched(), todo.leftOut(d.ErrTerms("shard", "piece")))
+	return cmp.Or(d.unsearched(), todo.leftOut())
 }
 
 // recoverable is what a recovery from disks would restore.
@@ -134,14 +134,14 @@ type recoverable struct {
 }
 
 // leftOut returns an error if a recovery would lack files, although the disks have every part of what it takes.
-func (r recoverable) leftOut(part string) error {
+func (r recoverable) leftOut() error {
 	isEmptied := func(s catalog.Snapshot) bool { return restorer.EmptiedIn(s.Info, r.sub, restorer.Options{}) }
 	switch {
 	case r.skipped > 0:
-		return exit.WithHint(fmt.Errorf("no %s is missing, but a recovery leaves out %s", part, prose.Plural(r.skipped, "snapshot")),
+		return exit.WithHint(fmt.Errorf("no piece is missing, but a recovery leaves out %s", prose.Plural(r.skipped, "snapshot")),
 			exit.Unread, "the warnings name them, and --snapshot ID takes one")
 	case slices.ContainsFunc(r.snaps, isEmptied):
-		return exit.WithHint(fmt.Errorf("no %s is missing, but a source was empty when its latest snapshot was made", part),
+		return exit.WithHint(errors.New("no piece is missing, but a source was empty when its latest snapshot was made"),
 			exit.Unread, "recover --list shows the earlier snapshots, and --snapshot ID takes one")
 	}
 	return nil

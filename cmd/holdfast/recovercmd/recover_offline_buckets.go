@@ -54,7 +54,7 @@ func (d *deadDisks) openTable(ctx context.Context, name string, at time.Time) (*
 	if err != nil {
 		return nil, err
 	}
-	if text := doubt(t.Commit, d.ErrTerms); text != "" {
+	if text := doubt(t.Commit, d.Terms); text != "" {
 		d.Warn("the buckets are read from commit %.8s, which %s; their objects are verified as usual", t.Commit.ID(), text)
 	}
 	if t.Rest && t.Doubt == nil {

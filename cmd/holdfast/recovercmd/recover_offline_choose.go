@@ -121,12 +121,12 @@ func (d *deadDisks) gapsOf(c offline.Choice) (all []error) {
 // tellPassed warns of what is deleted or doubtful about a choice.
 func (d *deadDisks) tellPassed(c offline.Choice) {
 	if c.Deleted {
-		d.Warn("every snapshot of this vault was deleted; the newest are taken, as far as their %s are still there", d.ErrTerms("shards", "pieces"))
+		d.Warn("every snapshot of this vault was deleted; the newest are taken, as far as their pieces are still there")
 	}
 	if c.MaybeDeleted {
-		d.Warn("the records of a deletion are incomplete on these disks, so a chosen snapshot may be one that was deleted; check the dates with --list, or add %s disk", d.ErrTerms("a member's", "another"))
+		d.Warn("the records of a deletion are incomplete on these disks, so a chosen snapshot may be one that was deleted; check the dates with --list, or add %s disk", d.Terms("a member's", "another"))
 	}
 	for _, s := range slices.DeleteFunc(slices.Clone(c.Passed), d.isArriving) {
-		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s, d.ErrTerms), s.ID())
+		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s, d.Terms), s.ID())
 	}
 }

@@ -143,12 +143,12 @@ func offlineKey(ctx context.Context, a *cli.App, args []string, f offlineFlags) 
 }
 
 func (d *deadDisks) find(ctx context.Context, from []string) (err error) {
-	d.set, err = disks.Find(ctx, disks.Config{From: from, Map: d.damage, Warn: d.Warn, Terms: d.ErrTerms, Failing: d.warnOfFailing})
+	d.set, err = disks.Find(ctx, disks.Config{From: from, Map: d.damage, Warn: d.Warn, Terms: d.Terms, Failing: d.warnOfFailing})
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return exit.WithHint(err, exit.Failed, d.hintDenied())
 	case errors.Is(err, disks.ErrNoVolume):
-		return exit.WithHint(err, exit.Usage, d.ErrTerms("give --from a node's folder, or the one that has its folders `shards` and `ledger`", "name the folder that has holdfast-store in it; for an off-site copy, use --offsite"))
+		return exit.WithHint(err, exit.Usage, d.Terms("give --from a node's folder, or the one that has its folders `shards` and `ledger`", "name the folder that has holdfast-store in it; for an off-site copy, use --offsite"))
 	}
 	return err
 }
@@ -173,11 +173,11 @@ func (d *deadDisks) warnOfFailing(dir string) {
 
 func (d *deadDisks) warnOfSearch(path string) {
 	d.Warn("stopped repairing %s after a minute; add --search-all, or leave out a disk that you do not trust; the last was %s",
-		d.ErrTerms("segments that no ledger entry names", "data that no snapshot names"), cli.FileName(path))
+		d.Terms("segments that no ledger entry names", "data that no snapshot names"), cli.FileName(path))
 }
 
 func (d *deadDisks) hintDenied() string {
-	return d.ErrTerms("a node's", "the store's") + " files belong to the user that ran it: run the same command as root"
+	return d.Terms("a node's", "the store's") + " files belong to the user that ran it: run the same command as root"
 }
 
 // keepMap opens the map of bad blocks, and returns a folder for temporary files. A rescue system may
@@ -228,11 +228,11 @@ func (d *deadDisks) explainOpen(err error) error {
 	case absent && d.denied():
 		return exit.WithHint(err, exit.Failed, d.hintDenied())
 	case errors.Is(err, offline.ErrNoVault):
-		return exit.WithHint(err, exit.NoVault, d.ErrTerms("give the disks of this vault's operators, or the kit of a vault that is on these", "give the disks that the kit names, or the kit of a vault that is on these"))
+		return exit.WithHint(err, exit.NoVault, d.Terms("give the disks of this vault's operators, or the kit of a vault that is on these", "give the disks that the kit names, or the kit of a vault that is on these"))
 	case errors.Is(err, offline.ErrRivalSecrets):
 		return exit.WithHint(err, exit.Failed, "use the words or a share code, add a disk on which the vault's rules are intact, or leave out the disks that you do not trust")
 	case errors.Is(err, offline.ErrNoCharter):
-		return exit.WithHint(err, exit.Lost, "check the words, and add "+d.ErrTerms(
+		return exit.WithHint(err, exit.Lost, "check the words, and add "+d.Terms(
 			"the whole volume of any node that holds this vault: the vault's rules are in its folder `ledger` and in book.db", "another disk of the store"))
 	}
 	return err

@@ -35,31 +35,31 @@ func (d *deadDisks) printFindings() {
 		if d.HasBuckets() {
 			content += ", and buckets"
 		}
-		if d.offsite == nil && !d.OutHidesNetwork() {
+		if d.offsite == nil && !d.OmitsNetworkRows() {
 			content = fmt.Sprintf("%s, %d with its ledger: %s, %s", prose.Plural(len(d.set.Volumes), "volume"), f.Ledgers, prose.Plural(f.ShardFiles, "shard file"), content)
 		}
 		d.Printf("vault %s\n%s\n", d.ID, content)
 	})
 	switch {
 	case f.Members == 0:
-		d.Warn("%s", d.ErrTerms("no copy of the first rules is intact: the keys come from a damaged or later one, and no certificate can be verified",
+		d.Warn("%s", d.Terms("no copy of the first rules is intact: the keys come from a damaged or later one, and no certificate can be verified",
 			"no copy of the vault's first rules is intact, so it cannot be verified which backups were finished"))
 	case f.BrokenChain:
-		d.Warn("%s", d.ErrTerms("a change of the rules cannot be verified from these disks, nor can the certificates after it",
+		d.Warn("%s", d.Terms("a change of the rules cannot be verified from these disks, nor can the certificates after it",
 			"a change of the vault's rules cannot be verified from these disks, nor which backups were finished after it"))
 	}
 	if f.Unvouched {
 		d.Warn("without the first rules, guardians' key files do not prove that this is your vault: a forged disk could have supplied all of it; check the files, or use the words or a share code")
 	}
 	if f.Damaged+f.Gaps > 0 {
-		d.Warn("the %s on these disks is incomplete; unreadable entries: %d, absent snapshots: %d", d.ErrTerms("ledger", "history"), f.Damaged, f.Gaps)
+		d.Warn("the history on these disks is incomplete; unreadable entries: %d, absent snapshots: %d", f.Damaged, f.Gaps)
 	}
 	if f.Unexplained > 0 {
 		d.Warn("newer snapshots may exist: no entry here names %s to be read; more disks may show them",
-			d.ErrTerms(prose.Plural(f.Unexplained, "segment")+" with too few shards", "some data that has too few pieces"))
+			d.Terms(prose.Plural(f.Unexplained, "segment")+" with too few shards", "some data that has too few pieces"))
 	}
 	if f.Unclaimed > 0 {
-		d.Warn("newer snapshots may exist: no snapshot here owns %s of data, as also happens after an interrupted backup; more disks may show them", prose.Plural(f.Unclaimed, d.ErrTerms("segment", "block")))
+		d.Warn("newer snapshots may exist: no snapshot here owns %s of data, as also happens after an interrupted backup; more disks may show them", prose.Plural(f.Unclaimed, "block"))
 	}
 	if f.Foreign > 0 {
 		d.Warn("ignored: %s that no known device of this vault has signed", prose.Plural(f.Foreign, "snapshot"))
@@ -100,7 +100,7 @@ func doubt(s offline.Snapshot, choice prose.Terms) string {
 
 // tellProof warns of what is doubtful about a snapshot, and of its flaws at a path.
 func (d *deadDisks) tellProof(ctx context.Context, snap catalog.Snapshot, path string) {
-	if text := doubt(d.Describe(snap), d.ErrTerms); text != "" {
+	if text := doubt(d.Describe(snap), d.Terms); text != "" {
 		d.Warn("snapshot %.8s %s; its files are verified as usual", snap.ID(), text)
 	}
 	d.Examiner().Warn(ctx, snap, snap.SpellBySources(path), d.Warn)
@@ -119,7 +119,7 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 			return m
 		}, func() {
 			snaps.PrintSnapshot(d.App, s.Snapshot)
-			for _, text := range []string{doubt(s, d.OutTerms), d.uploadOf(s)} {
+			for _, text := range []string{doubt(s, d.Terms), d.uploadOf(s)} {
 				if text != "" {
 					d.Printf("          %s\n", text)
 				}
@@ -179,7 +179,7 @@ const maxHinted = 4
 
 // hintedDisks names no seats to the owner of a store, whose kit has the folders.
 func (d *deadDisks) hintedDisks(h offline.Help) string {
-	if d.ErrHidesNetwork() && areSeats(h) {
+	if d.HidesNetwork() && areSeats(h) {
 		return ", which the kit names"
 	}
 	return bestOf(h)
@@ -211,7 +211,7 @@ func (d *deadDisks) printHelp(h offline.Help) {
 		}
 		return m
 	}, func() {
-		if d.OutHidesNetwork() && areSeats(h) {
+		if d.OmitsNetworkRows() && areSeats(h) {
 			if h.Segments > 0 {
 				d.Printf("some data has too few pieces on these disks\n")
 			}

@@ -31,7 +31,7 @@ func TestInspectionFailsWhereARecoveryLeavesFilesOut(t *testing.T) {
 		"an emptied source":      {recoverable{snaps: emptied, sub: "/"}, true},
 		"a path beside that one": {recoverable{snaps: emptied, sub: "/srv/letters"}, false},
 	} {
-		err := c.leftOut("shard")
+		err := c.leftOut()
 		if fails := err != nil && exit.Explain(err).Exit == exit.Unread; fails != c.fails {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -212,7 +212,7 @@ func (p *plan) putBack(ctx context.Context) (failed error) {
 func (p *plan) sayWhyItStays(s source, why error) {
 	restored, old := cli.FileName(s.restored), cli.FileName(s.old)
 	switch {
-	case !p.ErrHidesNetwork():
+	case !p.HidesNetwork():
 		p.Say("%s stays below the target: %v", restored, why)
 	case errors.Is(why, putback.ErrOccupied):
 		p.Say("the files are in %s; they were not moved to %s, because it already has files", restored, old)

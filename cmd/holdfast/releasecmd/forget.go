@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
@@ -232,7 +231,7 @@ func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choic
 	for _, k := range waiting {
 		a.Say("request %.8s is %s: %s; the same command carries it out when it has passed", k.ID(), k.State, k.Why)
 		if k.NeedsAttention() {
-			a.Say("%s; %s", newstext.WaitsFor(k, s.Replica.Charter()), announce.ForErr(a, a.Sprintf("%v", newstext.WhoMayVeto(k, s.Replica.Charter()))))
+			a.Say("%s; %v", newstext.WaitsFor(k, s.Replica.Charter()), newstext.WhoMayVeto(k, s.Replica.Charter()))
 		}
 	}
 	if text := later(c, ""); text != "" {
@@ -271,7 +270,7 @@ func printGroupHeading(a *cli.App, g retention.Group) {
 	if g.By.Tags {
 		a.Printf("tags [%s]  ", strings.Join(g.Tags, ","))
 	}
-	a.Printf("%s %s\n", a.OutWords("device", "machine"), g.Device)
+	a.Printf("%s %s\n", a.Column("device", "machine"), g.Device)
 }
 
 func printKept(a *cli.App, g retention.Group) {

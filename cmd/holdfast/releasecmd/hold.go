@@ -224,7 +224,7 @@ func listHolds(ctx context.Context, a *cli.App, accept bool) error {
 		a.EmitKinds(kinds)
 	}
 	if st.Freshness != ledger.FreshProven {
-		a.Warn("too few %s answered to rule out further holds", a.ErrTerms("members", "disks"))
+		a.Warn("too few %s answered to rule out further holds", a.Terms("members", "disks"))
 	}
 	if accept {
 		if err := acceptLongPast(ctx, a, s); err != nil {

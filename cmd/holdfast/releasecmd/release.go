@@ -111,7 +111,7 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 			a.Printf(" (%s)", why)
 		}
 		a.Printf("\n")
-		keptBy := func(n int) string { return a.OutTerms(fmt.Sprintf(" (%d of %d members have it)", n, k.Members), "") }
+		keptBy := func(n int) string { return a.Terms(fmt.Sprintf(" (%d of %d members have it)", n, k.Members), "") }
 		for _, v := range k.Approvals {
 			a.Printf("approved by %s at %s%s\n", v.Name, typed.FormatTime(v.Time), keptBy(v.Kept))
 		}
@@ -124,12 +124,12 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 				a.Printf("retained until %s\n", typed.FormatTime(k.RetainedUntil))
 			}
 		}
-		if !a.OutHidesNetwork() {
+		if !a.OmitsNetworkRows() {
 			for _, v := range k.Views {
 				a.Printf("  member %-16s %s  %s\n", v.Member, v.State, v.Why)
 			}
 			if k.Segments > 0 {
-				a.Printf("%s: %s\n", a.OutWords("released", "deleted"), prose.Plural(k.Segments, "segment"))
+				a.Printf("%s: %s\n", a.Column("released", "deleted"), prose.Plural(k.Segments, "segment"))
 			}
 		}
 		if k.Request.Kind != ledger.RequestCharter && (k.State.Open() || k.State == ledger.StateCertified) {

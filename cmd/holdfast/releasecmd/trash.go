@@ -156,7 +156,7 @@ func printTrashed(a *cli.App, x requests.Trashed, snap catalog.Snapshot) {
 		}
 		return m
 	}, func() {
-		what, until := "", "too few "+a.OutTerms("members", "disks")+" answered to say until when"
+		what, until := "", "too few "+a.Terms("members", "disks")+" answered to say until when"
 		if snap.Open {
 			what = typed.FormatTime(snap.When()) + "  " + snap.Info.Host + "  " + snaps.SourceText(snap) + "  "
 		}

@@ -29,7 +29,7 @@ func (r *Restoring) exitOf(out restore.Outcome) error {
 		names := strings.Join(r.flags.moreInclude.asTyped("include", out.UnmatchedInclude), " or ")
 		return exit.WithHint(fmt.Errorf("nothing matches %s, and nothing was restored", names), exit.Usage, patternsBegin(out))
 	case restore.Lost:
-		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out, r.ErrTerms))
+		return exit.WithHint(errNotRestored, exit.Lost, afterLoss(out, r.Terms))
 	case restore.OutOfReach:
 		return exit.AwaitNodes(errNotRestored, exit.OutOfReach, remedy.Stepf("run the same command again when more nodes are up; it continues"))
 	case restore.Failed:

@@ -39,7 +39,7 @@ func (r *Restoring) tell(e restore.Event) {
 	case restore.Trashed:
 		r.tellTrashed(e.Snapshots)
 	case restore.SourceFailed:
-		r.Warn("%s", r.ErrTerms(e.Text, failure.RewordForDisks(e.Text, e.Err)))
+		r.Warn("%s", r.Terms(e.Text, failure.RewordForDisks(e.Text, e.Err)))
 	case restore.Conflict:
 		r.Warn("check %s of snapshot %.8s: %v", cli.FileName(e.Path), e.Snapshot.ID(), e.Why)
 	case restore.Uncompared:

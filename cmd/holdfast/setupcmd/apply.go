@@ -87,7 +87,7 @@ type narrator struct {
 func (s narrator) show(event setup.Event) {
 	switch e := event.(type) {
 	case setup.KitSetAside:
-		s.session.Warn("an earlier run wrote a kit for a vault that %s; that kit is now %s", s.session.ErrWords("no operator knows", "was never made"), e.File)
+		s.session.Warn("an earlier run wrote a kit for a vault that was never made; that kit is now %s", e.File)
 	case setup.LostUnknown:
 		s.session.failed(resumeStepName, "What the lost machine did is NOT known", e.Err)
 	case setup.LostNotNoted:

@@ -41,7 +41,7 @@ func (s *installer) planMessage() messages.SetupPlan {
 	}
 	m.Store = s.session.storeJSON()
 	if s.plan.Own.New {
-		m.Promise = s.session.Sprintf("%v", thisstore.PromiseOf(s.plan.Own.Layout, nil))
+		m.Promise = s.session.Sprintf("%v", thisstore.PromiseOf(s.plan.Own.Layout))
 	}
 	return m
 }

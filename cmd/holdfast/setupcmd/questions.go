@@ -135,7 +135,7 @@ func (s *session) settleOperators(ctx context.Context) error {
 	l, err := seats.Load(s.plan.Home.Dir)
 	offeredLocalStore := err == nil && l.Network() == s.plan.Offer.Network && l.Listen == ""
 	if offeredLocalStore && len(s.plan.Chosen) == seats.Count {
-		s.say("It is kept in this machine's store. %v", thisstore.PromiseOf(l, s.OutWords))
+		s.say("It is kept in this machine's store. %v", thisstore.PromiseOf(l))
 		return nil
 	}
 	s.showOperators()

@@ -12,7 +12,6 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/thisstore"
-	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/mounts"
 	"holdfast/p2p/network/pass"
@@ -53,10 +52,10 @@ func (s *session) showDisks() {
 	}
 	s.say("Your data will be kept on this machine, encrypted and at twice its size, in:")
 	for _, f := range s.storeJSON() {
-		share := s.OutWords(fmt.Sprintf("%-7s", prose.Plural(f.Seats, "seat")), fmt.Sprintf("%-9s", thisstore.Share(f.Seats)))
+		share := fmt.Sprintf("%-9s", thisstore.Share(f.Seats))
 		s.line("  disk %d  %s  %s", f.Disk, share, f.Path)
 	}
-	s.say("%v", thisstore.PromiseOf(s.plan.Own.Layout, s.OutWords))
+	s.say("%v", thisstore.PromiseOf(s.plan.Own.Layout))
 }
 
 const threeWays = `There are three ways to start:

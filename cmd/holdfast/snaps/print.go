@@ -35,7 +35,7 @@ func PrintSnapshot(a *cli.App, s catalog.Snapshot) {
 		}
 		device := ""
 		if s.Device != s.Info.Host { // a device can give its snapshots any host
-			device = a.OutWords("  device ", "  machine ") + s.Device
+			device = a.Column("  device ", "  machine ") + s.Device
 		}
 		a.Printf("%s  %s  %-12s  %9s  %s%s%s%s\n", s.ID()[:8], TimeText(a, s.When()), s.Info.Host, prose.FormatSize(s.Info.Stats.Bytes), strings.Join(s.Names(), " "), device, tags, mark)
 	})

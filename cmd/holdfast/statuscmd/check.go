@@ -234,14 +234,14 @@ func PrintCheck(a *cli.App, h check.Health, now status.Status, ch ledger.Charter
 	PrintBad(a, h.Bad)
 	printDamage(a, h, len(now.Rescue.From) > 0)
 	a.Report(checkMessageOf(a, h, findings, now, took), func() {
-		if a.OutHidesNetwork() {
+		if a.OmitsNetworkRows() {
 			printEffort(a, h, took)
 		} else {
 			a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
 		}
 		for _, s := range h.Broken {
 			id, _, _ := strings.Cut(s, ":")
-			a.Printf("snapshot %s\n", a.OutTerms(prose.Cut(prose.OneLine(s), 160), id+" cannot be read completely"))
+			a.Printf("snapshot %s\n", a.Terms(prose.Cut(prose.OneLine(s), 160), id+" cannot be read completely"))
 		}
 		if h.BucketErr != nil {
 			a.Printf("buckets: %s\n", prose.Cut(prose.OneLine(h.BucketErr.Error()), 200))
@@ -253,12 +253,12 @@ func PrintCheck(a *cli.App, h check.Health, now status.Status, ch ledger.Charter
 			a.Printf("%s\n", snaps.ClosedLine(snap))
 		}
 		for _, s := range h.IllCoded {
-			a.Printf("%s %s was encoded incorrectly by the device that wrote it\n", a.OutTerms("segment", "the data"), s)
+			a.Printf("the data %s was encoded incorrectly by the device that wrote it\n", s)
 		}
 		for _, f := range h.False {
-			a.Printf("device %s %s: %s not where the device recorded, for example in %s %.8s\n", f.Name, prose.Short(f.Lane.String()), prose.Plural(f.Chunks, "chunk"), a.OutTerms("segment", "the data"), f.Segment.Hex())
+			a.Printf("device %s %s: %s not where the device recorded, for example in the data %.8s\n", f.Name, prose.Short(f.Lane.String()), prose.Plural(f.Chunks, "chunk"), f.Segment.Hex())
 		}
-		if h.Segments > 0 && !a.OutHidesNetwork() {
+		if h.Segments > 0 && !a.OmitsNetworkRows() {
 			a.Printf("worst segment: %d of %d shards, any %d rebuild it\n", h.Worst, h.N, h.K)
 		}
 		a.PrintKinds("checked", h.Kinds)
@@ -274,7 +274,7 @@ func PrintBad(a *cli.App, bad []check.BadShard) {
 	if a.LikeRestic() {
 		emit = a.EmitErr
 	}
-	store, byFolder := a.Situation(), a.OutHidesNetwork()
+	store, byFolder := a.Situation(), a.OmitsNetworkRows()
 	for _, b := range bad {
 		if a.JSON {
 			emit(badShardMessageOf(b))

@@ -33,7 +33,7 @@ func runAudit(ctx context.Context, a *cli.App) error {
 	PrintAudit(a, st, s.Replica.Charter(), standing, time.Since(start))
 	switch {
 	case st.Lied() > 0:
-		return exit.WithHint(errBadData, exit.Integrity, a.ErrTerms(
+		return exit.WithHint(errBadData, exit.Integrity, a.Terms(
 			a.Sprintf("the holders that are named have sent wrong bytes; the network repairs that data, and %v shows their progress", remedy.Command{"status"}),
 			a.Sprintf("the store repairs the damaged data, and %v shows the progress", remedy.Command{"status"})))
 	case st.Report.LostCount > 0:
@@ -59,7 +59,7 @@ func PrintAudit(a *cli.App, st status.Status, ch ledger.Charter, standing poll.S
 	a.ReportFunc(func() cli.Message { return auditMessage{proofFieldsOf(st, standing), took.Seconds()} }, func() {
 		findings := st.Findings(standing)
 		a.PrintSentence(a.Sprintf("%v", headlineFor(a, findings, st, ch, standing)))
-		if a.OutHidesNetwork() {
+		if a.OmitsNetworkRows() {
 			printTroubledDisks(a, "some data is missing or damaged in", st)
 			a.Printf("took %s\n", prose.FormatSpan(took))
 			return

@@ -20,7 +20,7 @@ import (
 func headlineFor(a *cli.App, f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) remedy.Remedy {
 	store := a.Situation()
 	hasNoOneToAsk := store.Alone && f.Verdict() == status.VerdictNoBackups
-	if !a.OutHidesNetwork() && !hasNoOneToAsk {
+	if !a.OmitsNetworkRows() && !hasNoOneToAsk {
 		return Headline(f, st, ch, standing, health.PlanFor)
 	}
 	next := func(step status.Step) remedy.Remedy { return remedy.Stepf("; next: %v", store.Plan(step)) }

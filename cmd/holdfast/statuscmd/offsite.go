@@ -6,9 +6,6 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/shell"
-	"holdfast/offsite/destination"
-	"holdfast/offsite/remote"
 	"holdfast/placement/holdings"
 	"holdfast/vault/status"
 )
@@ -34,17 +31,8 @@ func copiesJSON(all []holdings.Copy, now time.Time) (out []copyJSON) {
 
 func printCopies(a *cli.App, all []holdings.Copy, now time.Time) {
 	for _, c := range all {
-		a.PrintSentence("off-site: the copy at " + a.OutWords(unnamedPlace(c), c.Place()) + " " + health.CopyText(c, now))
+		a.PrintSentence("off-site: the copy at " + c.Place() + " " + health.CopyText(c, now))
 	}
-}
-
-// unnamedPlace names a copy for a pipe, which gets a friend's host.
-func unnamedPlace(c holdings.Copy) string {
-	at, err := remote.ParseAddress(c.Address)
-	if err != nil || !at.IsFriend() {
-		return c.Address
-	}
-	return destination.Settings{Address: at}.Place()
 }
 
 // recoverableFrom lists the addresses of the copies that have, or may have, data that the nodes have lost.
@@ -75,16 +63,16 @@ func (r rescue) whole() bool { return r.helps && !r.best.Behind }
 func (r rescue) verdict(a *cli.App) remedy.Remedy {
 	asOf := "as of " + health.Moment(r.best.AsOf, r.now)
 	if r.whole() {
-		return remedy.Stepf("every byte would survive, but only in the off-site copy, %s; %v", asOf, r.next(a))
+		return remedy.Stepf("every byte would survive, but only in the off-site copy, %s; %v", asOf, r.next())
 	}
 	return remedy.Stepf("not safe: the off-site copy would survive, %s, and what was stored since then would be lost; next: %v", asOf, remedy.Command{"offsite", "run"})
 }
 
 // next has no friend's name as an argument, since an empty machine does not know it.
-func (r rescue) next(a *cli.App) remedy.Remedy {
-	address := shell.Quote(r.best.Address)
+func (r rescue) next() remedy.Remedy {
+	command := remedy.Command{"recover", "--phrase-file", "KIT", "--offsite"}
 	if r.best.Name != "" {
-		address = a.OutWords(address, "ADDRESS; the kit has that address of "+r.best.Name)
+		return remedy.Stepf("it comes back with: %v; the kit has that address of %s", command.With("ADDRESS"), r.best.Name)
 	}
-	return remedy.Stepf("it comes back with: %v", remedy.Command{"recover", "--phrase-file", "KIT", "--offsite", address})
+	return remedy.Stepf("it comes back with: %v", command.With(r.best.Address))
 }

@@ -85,7 +85,7 @@ func runRepair(ctx context.Context, a *cli.App, timeout time.Duration) error {
 	if f.Deleted || f.Wrong > 0 || f.Doubt != nil {
 		return cmp.Or(incomplete(f), notSafe(f))
 	}
-	a.Annotatef("nothing is missing%s\n", prose.Mark(all > 0 && !a.OutHidesNetwork(), fmt.Sprintf(": all %d shards are there", all)))
+	a.Annotatef("nothing is missing%s\n", prose.Mark(all > 0 && !a.OmitsNetworkRows(), fmt.Sprintf(": all %d shards are there", all)))
 	return nil
 }
 
@@ -166,7 +166,7 @@ func (r *repairing) patience(timeout time.Duration) time.Duration {
 func (r *repairing) show(missing, all int64) {
 	r.app.Report(repairMessage{Vault: r.session.Replica.Vault().String(), Shards: all, Missing: missing}, func() {
 		if missing > 0 {
-			r.app.Say("waiting for %d of %d %s", missing, all, r.app.ErrTerms("shards", "pieces"))
+			r.app.Say("waiting for %d of %d pieces", missing, all)
 		}
 	})
 }
@@ -186,27 +186,27 @@ func (r *repairing) obstacle(ctx context.Context) error {
 	case f.Status.Report.LostCount > 0:
 		code, why = exit.OutOfReach, "some data cannot be read now"
 	case step.Kind == status.StepMakeRoom, step.Kind == status.StepMoreSpace:
-		why = r.app.ErrTerms("the nodes have no room for them", "the disks have no room for them")
+		why = r.app.Terms("the nodes have no room for them", "the disks have no room for them")
 	case step.Kind == status.StepStartGateway:
 		why = "only a gateway can complete the newest writes to the buckets"
 	case len(step.Partial) > 0 && len(step.Partial) == len(step.Names) && len(step.Folders) == 0:
 		why = "a volume is missing at " + prose.Some(step.Partial)
 	case step.Kind != status.StepWait && len(f.Silent()) > 0:
-		why = r.app.ErrTerms("there is no answer from "+prose.Some(f.Silent()), f.Store.Holding(f.Silent()...).Cause())
+		why = r.app.Terms("there is no answer from "+prose.Some(f.Silent()), f.Store.Holding(f.Silent()...).Cause())
 	case step.Kind == status.StepWait && f.Status.Whole():
 		why = "the gateway has not completed its newest writes yet"
 		next = remedy.Plan{{Kind: health.RepairNow, Text: "restart the gateway, or wait ten minutes; then", Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait && len(r.outdated) > 0:
-		why = "the older program of " + r.app.ErrTerms(prose.Some(r.outdated), "the store") + " repairs only after hours"
-		next = remedy.Plan{{Kind: health.RepairNow, Text: r.app.ErrTerms("upgrade those nodes, or wait; then", r.app.Sprintf("restart it with %v, or wait; then",
+		why = "the older program of " + r.app.Terms(prose.Some(r.outdated), "the store") + " repairs only after hours"
+		next = remedy.Plan{{Kind: health.RepairNow, Text: r.app.Terms("upgrade those nodes, or wait; then", r.app.Sprintf("restart it with %v, or wait; then",
 			remedy.Command{"store", "stop"})), Command: remedy.Command{"repair"}}}
 	case step.Kind == status.StepWait:
 		why = "repair makes no progress"
-		keepsTrying := r.app.ErrTerms("the nodes keep trying, and their logs name each failure", "the store keeps trying, and its log names each failure")
+		keepsTrying := r.app.Terms("the nodes keep trying, and their logs name each failure", "the store keeps trying, and its log names each failure")
 		next = remedy.Plan{{
 			Kind: health.RepairNow, Text: keepsTrying + "; to wait longer", Command: remedy.Command{"repair", "--timeout", "3h"},
 		}}
 	}
 	missing, all := f.Status.Gaps()
-	return exit.WithRemedy(fmt.Errorf("%d of %d %s are still missing: %s", missing, all, r.app.ErrTerms("shards", "pieces"), why), code, next...)
+	return exit.WithRemedy(fmt.Errorf("%d of %d pieces are still missing: %s", missing, all, why), code, next...)
 }

@@ -25,7 +25,7 @@ func allDeleted(st status.Status) remedy.Remedy {
 		return remedy.Stepf("not safe: %v; too few members answered to say whether they can be brought back: %v", text, remedy.Command{"release", "list"})
 	}
 	text = remedy.Stepf("not safe: %v; until %s this brings back %s: %v",
-		text, typed.FormatTime(last.Until), prose.Plural(last.Snapshots, "snapshot"), remedy.Command{"release", "undo", fmt.Sprintf("%.8s", last.Request.Hex())})
+		text, typed.FormatTime(last.Until), prose.Plural(last.Snapshots, "snapshot"), remedy.Command{"trash", "undo", fmt.Sprintf("%.8s", last.Request.Hex())})
 	if len(st.Deleted) > 1 {
 		text = remedy.Stepf("%v; for the others: %v", text, remedy.Command{"release", "list"})
 	}

@@ -35,7 +35,7 @@ func TestNothingIsStored(t *testing.T) {
 	}{
 		{nil, ledger.FreshProven, "nothing is stored yet; next: holdfast backup PATH", true},
 		{nil, ledger.FreshUnknown, "this machine knows of no snapshot, but only 4 members answered", false},
-		{deleted(now.Add(time.Hour)), ledger.FreshProven, "not safe: every snapshot was deleted; until " + typed.FormatTime(now.Add(time.Hour)) + " this brings back 2 snapshots: holdfast release undo ", false},
+		{deleted(now.Add(time.Hour)), ledger.FreshProven, "not safe: every snapshot was deleted; until " + typed.FormatTime(now.Add(time.Hour)) + " this brings back 2 snapshots: holdfast trash undo ", false},
 		{deleted(now.Add(-time.Hour)), ledger.FreshProven, gone, false},
 		{unknown, ledger.FreshUnlessHidden, "not safe: every snapshot was deleted; too few members answered", false},
 		{deleted(time.Time{}), ledger.FreshProven, gone, false},

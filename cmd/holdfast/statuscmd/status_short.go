@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health"
 	"holdfast/health/situation"
@@ -57,12 +56,12 @@ func printShort(a *cli.App, v statusView) {
 		case c.Equal(verdict), c.Kind == health.OperatorAway, v.FollowsFromVerdict(c): // all are above
 		case c.Kind == health.KitLacksPlace && v.KitHere: // printing the kit mends both
 		case c.NeedsPerson():
-			alarms = append(alarms, lay("ATTENTION: ", plain(v.WithNames(v.WithoutStaleAdvice(c))))...)
+			alarms = append(alarms, lay("ATTENTION: ", v.WithNames(v.WithoutStaleAdvice(c)))...)
 		case c.Kind == health.KitHere && len(v.NotOnPaper) > 0:
 			c.Subject = "the newest kit may be only here"
 			calm = append(calm, fold(noteLine(a, c), "  ")...)
 		default:
-			calm = append(calm, fold(noteLine(a, plain(v.WithNames(v.asListed(c)))), "  ")...)
+			calm = append(calm, fold(noteLine(a, v.WithNames(v.asListed(c))), "  ")...)
 		}
 	}
 	if v.Verdict().Safe() {
@@ -136,20 +135,6 @@ func (v statusView) consequences(a *cli.App) (lines []string) {
 func (v statusView) asListed(c concern.Concern) concern.Concern {
 	if c.Kind == health.UnreadEvents {
 		c.Subject = cmp.Or(v.UnreadLines(), c.Subject)
-	}
-	return c
-}
-
-// plain puts a concern about a request into a beginner's words.
-func plain(c concern.Concern) concern.Concern {
-	if isEvent(c) {
-		c.Subject = announce.Plain(c.Subject)
-		c = c.Each(func(line remedy.Command) remedy.Command {
-			if slices.Equal(line[:min(len(line), 2)], remedy.Command{"release", "undo"}) {
-				return line.Replace("release", "trash")
-			}
-			return line
-		})
 	}
 	return c
 }

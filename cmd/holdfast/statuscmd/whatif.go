@@ -50,7 +50,7 @@ func WhatifCommand(a *cli.App) *cobra.Command {
 func parsePartiesToLose(a *cli.App, lose []string) ([]status.Party, error) {
 	if len(lose) == 0 {
 		a.SetOwnStore(a.Situation().Alone)
-		return nil, exit.Usagef("--lose is needed: %s", a.ErrTerms(
+		return nil, exit.Usagef("--lose is needed: %s", a.Terms(
 			"operator=NAME, zone=NAME or node=KEY; for a store of your own, disk=FOLDER or machine=this", "disk=FOLDER or machine=this"))
 	}
 	var parties []status.Party
@@ -146,10 +146,10 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		if offsite.helps {
 			a.PrintSentence(a.Sprintf("%v", offsite.verdict(a)))
 			printCopies(a, offsite.copies, offsite.now)
-			a.Printf("without %s, the %s would lose %s\n", strings.Join(names, ", "), a.OutTerms("nodes", "store"), whatIsLost(loss))
+			a.Printf("without %s, the %s would lose %s\n", strings.Join(names, ", "), a.Terms("nodes", "store"), whatIsLost(loss))
 			return
 		}
-		a.PrintSentence(a.Sprintf("%v", afterwards(loss, standing, offsite.copies, a.OutTerms)))
+		a.PrintSentence(a.Sprintf("%v", afterwards(loss, standing, offsite.copies, a.Terms)))
 		printCopies(a, offsite.copies, offsite.now)
 		if st.CopiesUnseen && f.Verdict() == status.VerdictLost {
 			a.PrintSentence("off-site: copies that other machines keep are not counted; run the same command there")
@@ -157,7 +157,7 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		if f.Verdict() == status.VerdictMissing && !f.Margin {
 			a.Printf("the margin would not be safe\n")
 		}
-		if !a.OutHidesNetwork() {
+		if !a.OmitsNetworkRows() {
 			a.Printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), prose.Plural(loss.Nodes, "node"), r.Live, prose.Plural(int(r.Shards), "shard"))
 		}
 		if r.Segments > 0 {
@@ -183,7 +183,7 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 }
 
 func printMissingAlready(a *cli.App, st status.Status) {
-	if a.OutHidesNetwork() {
+	if a.OmitsNetworkRows() {
 		printTroubledDisks(a, "missing already: some data in", st)
 		return
 	}
@@ -208,18 +208,18 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 	case r.Segments == 0:
 		a.Printf("nothing is stored yet\n")
 	case st.Doubtful > 0 && r.LostCount == 0:
-		a.Printf("%s\n", a.OutTerms(prose.Plural(st.Doubtful, "segment")+" would be in doubt: they need shards that holders list but have not proved",
+		a.Printf("%s\n", a.Terms(prose.Plural(st.Doubtful, "segment")+" would be in doubt: they need shards that holders list but have not proved",
 			"some data would be in doubt: it needs a disk that has failed a test"))
 	case r.LostCount == 0 && loss.Buckets:
 		a.Printf("lost: writes to the buckets since their last commit\n")
 	case r.LostCount == 0 && st.Reach.Segments > 0:
-	case r.LostCount == 0 && a.OutHidesNetwork():
+	case r.LostCount == 0 && a.OmitsNetworkRows():
 		a.PrintSentence("after that loss, " + health.Margin(st))
 	case r.LostCount == 0:
 		a.PrintSentence(fmt.Sprintf("%s would survive: the worst segment has %s and needs %d; %s",
 			everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.Margin(st)))
 	default:
-		segments := a.OutTerms(fmt.Sprintf("%d of %s, ", r.LostCount, prose.Plural(r.Segments, "segment")), "")
+		segments := a.Terms(fmt.Sprintf("%d of %s, ", r.LostCount, prose.Plural(r.Segments, "segment")), "")
 		a.Printf("lost: %s%s; %d of %s\n", segments, prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
 	}
 }

@@ -72,7 +72,7 @@ func (m *machine) sayOutcome(today, next seating.Choice) {
 	m.Say("the store has room for about %s of new data%s", prose.FormatSize(next.Room),
 		prose.Mark(today.Room > 0, fmt.Sprintf("; it had %s", prose.FormatSize(today.Room))))
 	if len(m.layout.Active()) == seats.Count { // with seats elsewhere, only status knows
-		m.Say("%v", thisstore.PromiseOf(m.layout, m.ErrTerms))
+		m.Say("%v", thisstore.PromiseOf(m.layout))
 	}
 	for _, f := range m.layout.Folders {
 		if f.VolumeOf == 0 && len(m.layout.In(f)) == 0 {

@@ -84,7 +84,7 @@ func (m *machine) print(f folderMessage) {
 		state = "DOES NOT ANSWER"
 	}
 	m.Printf("%s: disk %d, %s\n", f.Path, f.Disk, state)
-	if m.OutHidesNetwork() && m.layout.Listen == "" { // handing a seat over needs its name
+	if m.OmitsNetworkRows() && m.layout.Listen == "" { // handing a seat over needs its name
 		m.Printf("  %s\n", partOf(f))
 		return
 	}

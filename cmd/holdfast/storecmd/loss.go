@@ -54,7 +54,7 @@ func (m *machine) checkWayOn(ctx context.Context, v *vault.Session, r ownstore.R
 	keepsQuorum := countMembers(v.Replica.Charter(), m.layout, r.Lost) <= v.Replica.Voters().MayLose()
 	if !keepsQuorum && m.store.CheckSole(v.Replica.Charter()) != nil {
 		m.Say("%s, and others have a say in the vault, so everything has to move to a new vault with a new kit",
-			m.ErrTerms("too few seats keep their votes", "half of the store is lost"))
+			m.Terms("too few seats keep their votes", "half of the store is lost"))
 		if err := ownstore.CheckRoom(m.layout, r, perSeat); err != nil {
 			return exit.WithRemedy(fmt.Errorf("nothing was replaced: %w", err), exit.Full,
 				remedy.Stepf("free space there; or first move that folder to a larger disk: %v", remedy.Command{"store", "replace", "FOLDER", "LARGER"}))
@@ -81,7 +81,7 @@ func (m *machine) checkReadable(ctx context.Context, v *vault.Session, acceptsLo
 		read = situation.ReadOffline(read.Text, paths...)
 	}
 	if needed, able := v.Replica.Charter().Coded().K, v.Replica.Voters().Able; able < needed {
-		err := fmt.Errorf("nothing was replaced: the other disks have %d of the %d %s that the data needs", able, needed, m.ErrTerms("seats", "parts of the store"))
+		err := fmt.Errorf("nothing was replaced: the other disks have %d of the %d %s that the data needs", able, needed, m.Terms("seats", "parts of the store"))
 		return 0, exit.WithRemedy(err, exit.OutOfReach, append(plan, read)...)
 	}
 	st, err := v.Inspector.Status(ctx, status.StatusSamples)
@@ -110,7 +110,7 @@ func (m *machine) confirmDead(ctx context.Context, r ownstore.Replacement, yes b
 	if len(r.Lost) == 0 {
 		return nil
 	}
-	m.Say("%s in %s will be given up for good, even if the disk returns", m.ErrTerms(prose.Plural(len(r.Lost), "seat"), "the data"), r.Old.Path)
+	m.Say("%s in %s will be given up for good, even if the disk returns", m.Terms(prose.Plural(len(r.Lost), "seat"), "the data"), r.Old.Path)
 	if yes {
 		return nil
 	}

@@ -37,7 +37,7 @@ func onStore(a *cli.App, run func(ctx context.Context, m *machine, args []string
 		}
 		if m.layout, err = m.store.Layout(); err == nil {
 			a.SetOwnStore(m.layout.Listen == "")
-			m.store.Terms = a.ErrTerms
+			m.store.Terms = a.Terms
 			err = run(c.Context(), m, args)
 		}
 		return thisstore.Explain(err)

@@ -78,7 +78,7 @@ func (m *machine) rescue(ctx context.Context, v *vault.Session, words ownerFlags
 }
 
 func (m *machine) sayRebuilding() {
-	m.Say("%s the lost data; %v shows when all is there", m.ErrTerms("the other seats now rebuild", "the store now rebuilds"), remedy.Command{"status"})
+	m.Say("%s the lost data; %v shows when all is there", m.Terms("the other seats now rebuild", "the store now rebuilds"), remedy.Command{"status"})
 }
 
 func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags) error {
@@ -91,7 +91,7 @@ func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags)
 		return err
 	}
 	if !v.Replica.Voters().Accept() {
-		return exit.WithHint(errors.New("the new disk is ready, but too few other "+m.ErrTerms("members", "disks")+" answer to go on"), exit.Network,
+		return exit.WithHint(errors.New("the new disk is ready, but too few other "+m.Terms("members", "disks")+" answer to go on"), exit.Network,
 			"bring the others back, and run the same command again; if another disk is dead, replace that one too")
 	}
 	change := charters.Change{Renew: true, Alter: func(next *ledger.Charter) error {

@@ -8,9 +8,9 @@ import (
 )
 
 // PromiseOf says what a store survives, with the disks as they are mounted now.
-func PromiseOf(l seats.Layout, choice prose.Terms) remedy.Remedy {
+func PromiseOf(l seats.Layout) remedy.Remedy {
 	l, unsure := l.AsMounted()
-	text := promiseText(holdings.PromiseOf(l), choice)
+	text := promiseText(holdings.PromiseOf(l))
 	if len(unsure) == 0 {
 		return text
 	}
@@ -22,11 +22,11 @@ func Share(seatCount int) string {
 	return [seats.Count + 1]string{"none", "a quarter", "half", "three quarters", "all"}[seatCount]
 }
 
-func promiseText(p holdings.Promise, choice prose.Terms) remedy.Remedy {
+func promiseText(p holdings.Promise) remedy.Remedy {
 	if p.DisksMayFail == 0 {
 		return remedy.Stepf("It survives mistakes and bad sectors, but not the loss of disk %d or of this machine. To add a disk later: %v", p.Weakest, remedy.Command{"store", "add", "DIR"})
 	}
-	disks, backups := "one disk", "If a disk with "+choice.Of("2 seats", "half of the store")+" dies, backups stop until you replace it, which takes the kit."
+	disks, backups := "one disk", "If a disk with half of the store dies, backups stop until you replace it, which takes the kit."
 	if p.DisksMayFail > 1 {
 		disks = "any two disks"
 	}

@@ -141,7 +141,7 @@ func vaultMessageOf(s *vault.Session) vaultMessage {
 
 func printVault(a *cli.App, s *vault.Session) {
 	v := vaultMessageOf(s)
-	showsNetwork := !a.OutHidesNetwork() || len(v.Others) > 0
+	showsNetwork := !a.OmitsNetworkRows() || len(v.Others) > 0
 	a.Printf("vault %s   %s\n", v.Name, v.Vault)
 	if showsNetwork {
 		printMembers(a, v, s.Replica.Created())
@@ -177,7 +177,7 @@ func printVault(a *cli.App, s *vault.Session) {
 
 func printMembers(a *cli.App, v vaultMessage, created time.Time) {
 	a.Printf("network %s   created %s\n", v.Network, typed.FormatTime(created))
-	a.Printf("%s %d   code %s   %d members, a quorum is %d\n", a.OutWords("charter", "rule set"), v.Charter, v.Code, len(v.Members), v.Quorum)
+	a.Printf("%s %d   code %s   %d members, a quorum is %d\n", a.Column("charter", "rule set"), v.Charter, v.Code, len(v.Members), v.Quorum)
 	for _, m := range v.Members {
 		a.Printf("  member %-16s operator %s   zone %s\n", visible.Name(m.Name), prose.Short(m.Operator), visible.Name(m.Zone))
 	}

@@ -393,7 +393,7 @@ func ReportChange(a *cli.App, out charters.Changed, voided []messages.Voided, er
 		return m
 	}, func() {
 		if out.Done {
-			a.Printf("%s %d %s\n", a.OutWords("charter", "rule set"), out.Charter.Number, out.Charter.CID())
+			a.Printf("%s %d %s\n", a.Column("charter", "rule set"), out.Charter.Number, out.Charter.CID())
 			return
 		}
 		a.Printf("request %s\n", out.Request.Hex())

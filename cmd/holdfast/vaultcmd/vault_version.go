@@ -76,7 +76,7 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 
 // versionSettings says in one line which version a charter has, and what it sets.
 func versionSettings(a *cli.App, c ledger.Charter) remedy.Remedy {
-	name := a.OutWords("charter version", "rules of version")
+	name := a.Column("charter version", "rules of version")
 	if !c.Upgraded() {
 		return remedy.Stepf("%s 1: no holds and no guarded membership; to get them: %v", name, remedy.Command{"vault", "change", "--upgrade", "--phrase-file", "KIT"})
 	}

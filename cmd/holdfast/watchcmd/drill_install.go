@@ -248,7 +248,7 @@ func changeDrills(ctx context.Context, a *cli.App, d drill.Drill, change func(*d
 	defer log.Close()
 	err = d.Update(ctx, log, func(now time.Time) error { return change(log, now) })
 	if errors.Is(err, drill.ErrNotEntered) {
-		a.Warn("the change is not in the %s: %v", a.ErrTerms("ledger", "vault"), err)
+		a.Warn("the change is not in the vault: %v", err)
 		return false, nil
 	}
 	return err == nil, drillRefused(err)

@@ -31,7 +31,7 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		a.Warn("shards were not sent by %s; %v shows the margin", strings.Join(out.Failing, ", "), remedy.Command{"status"})
 	}
 	if out.NotEntered != nil {
-		a.Warn("the report is not in the %s: %v", a.ErrTerms("ledger", "vault"), out.NotEntered)
+		a.Warn("the report is not in the vault: %v", out.NotEntered)
 	}
 	a.Report(drillMessageOf(plan, out), func() {
 		for _, f := range out.Failures[:min(len(out.Failures), mostDrillFailures)] {
@@ -53,7 +53,7 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		sources := cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots")
 		a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", sources, prose.FormatSpan(out.Estimate))
 		if out.NotEntered == nil {
-			a.Say("the signed report is in the %s", a.ErrTerms("ledger", "vault"))
+			a.Say("the signed report is in the vault")
 		}
 	})
 }

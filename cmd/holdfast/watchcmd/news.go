@@ -65,17 +65,11 @@ func printNews(a *cli.App, s *vault.Session, list []news.News, complete bool) {
 		emitNews(a, announce.VoiceOf(s), list)
 		return
 	}
-	isTerminal := cli.Terminal(a.Out)
-	for _, line := range announce.LinesFor(a, isTerminal, s, list) {
-		text := a.Sprintf("%v", line.Text)
-		if announce.IsForPerson(a, isTerminal) {
-			a.PrintFolded("  ", announce.NewsTime(line.News)+"  "+announce.Plain(text))
-		} else {
-			a.Printf("%s  %s\n", announce.NewsTime(line.News), text)
-		}
+	for _, line := range announce.LinesFor(a, s, list) {
+		a.PrintFolded("  ", announce.NewsTime(line.News)+"  "+a.Sprintf("%v", line.Text))
 	}
 	if len(list) == 0 {
-		a.Say("no news%s", prose.Mark(!complete, " so far, but too few "+a.ErrTerms("operators", "disks")+" answered to be sure"))
+		a.Say("no news%s", prose.Mark(!complete, " so far, but too few "+a.Terms("operators", "disks")+" answered to be sure"))
 	}
 }
 
@@ -83,7 +77,7 @@ func printNews(a *cli.App, s *vault.Session, list []news.News, complete bool) {
 func emitNews(a *cli.App, voice newstext.Voice, list []news.News) {
 	plain := map[string]string{}
 	for _, line := range voice.Lines(list) {
-		plain[line.ID] = announce.Plain(line.Text.String())
+		plain[line.ID] = line.Text.String()
 	}
 	for _, n := range list {
 		m := announce.MessageOf(n)

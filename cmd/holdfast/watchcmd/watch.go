@@ -295,7 +295,7 @@ func (w *watcher) withAdvice(n news.News, text remedy.Remedy) string {
 func (w *watcher) print(n news.News, m forwardedMessage) {
 	w.Report(m, func() {
 		text := m.Message
-		if announce.IsForPerson(w.App, cli.Terminal(w.Out)) {
+		if !w.WantsDetails() {
 			text = m.text
 		}
 		w.Printf("%s  %s\n", announce.NewsTime(n), text)

@@ -237,7 +237,7 @@ func (h *household) backUp() (id string) {
 }
 
 func (h *household) deleteNow(id string) {
-	h.expect(exit.Done, "friends can take seats only after", "laptop", h.withKit("forget", id, "--now")...)
+	h.expect(exit.Done, "turn this store into a network, that must then wait until", "laptop", h.withKit("forget", id, "--now")...)
 	delete(h.backups, id)
 }
 

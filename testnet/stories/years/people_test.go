@@ -216,8 +216,8 @@ func allAdvice() []step {
 	typeIt := func(w *world, _ message, words []string) { w.types(words[1]) }
 	return []step{
 		{`tell the vault\S+ owner`, nil}, // who has an alarm too
-		{`holdfast (guardian|release) (veto|undo) (\w+)`, (*world).judgeRequest},
-		{`device thief was enrolled.*holdfast vault move`, func(w *world, _ message, _ []string) { w.move() }}, // the owner has none of that name
+		{`holdfast (guardian|release|trash) (veto|undo) (\w+)`, (*world).judgeRequest},
+		{`machine thief was enrolled.*holdfast vault move`, func(w *world, _ message, _ []string) { w.move() }}, // the owner has none of that name
 		{`was enrolled`, nil},
 		{`shows how to renew it`, nil}, // the alarm about the grant names the command
 		{`holdfast (vault join ` + command + `)`, (*world).joinAgain},
