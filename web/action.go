@@ -33,7 +33,7 @@ type report struct {
 	Final  bool // of a preview: there is nothing to confirm
 	Body   any  // for the action's own template
 
-	Caveats *taskView // the step that has made it; set when it is shown
+	Result verdictView // the concern as it is judged; set when it is shown
 }
 
 // copyLine is a text to copy, such as an invitation.
@@ -42,13 +42,14 @@ type copyLine struct {
 	Text  string
 }
 
-func refuse(text phrase) (report, error) {
-	c, err := refusal(text)
-	return report{concern: c}, err
+func refuse(text phrase) (report, error) { return report{concern: refusal(text)}, nil }
+
+func refuseField(key string, reason phrase) (report, error) {
+	return report{concern: refusedField(key, reason)}, nil
 }
 
 func succeed(text, next phrase) (report, error) {
-	return report{concern: concern{Tone: good, Text: text, Next: next}}, nil
+	return report{concern: concern{Tone: sound, Text: text, Next: next}}, nil
 }
 
 // attempt is how far one use of an action has come. It never holds the kit.
@@ -179,17 +180,22 @@ func (a action) show(w http.ResponseWriter, r *http.Request, o *order) {
 	o.render(w, r, a.page(o, view.judged()))
 }
 
-// judged puts the warnings of a step that has succeeded beside its report.
+// judged gives a report the outcome of the step that has made it. A preview is never green, since nothing is done yet.
 func (view actionView) judged() actionView {
-	if view.Report == nil || view.Outcome == nil {
+	if view.Report == nil {
 		return view
 	}
-	judged := *view.Report
-	judged.concern = view.Outcome.judge(judged.concern)
-	view.Report = &judged
-	if !view.Outcome.Running && view.Outcome.Result.Tone == "" {
-		judged.Caveats, view.Outcome = view.Outcome, nil
+	o := outcome{isUnconfirmed: true}
+	if step := view.Outcome; step != nil && !step.Running && step.claim.Tone == "" {
+		o, view.Outcome = step.outcome, nil
 	}
+	if !view.Done {
+		o.present, o.isUnconfirmed = nil, true
+	}
+	judged := *view.Report
+	o.claim = judged.concern
+	judged.Result = judge(o)
+	view.Report = &judged
 	return view
 }
 
@@ -264,8 +270,10 @@ func (a action) begin(o *order, at attempt, kit givenKit) {
 }
 
 func (a action) step(ctx context.Context, o *order, confirmed bool, kit givenKit) (report, error) {
+	f := a.formOf(o)
+	o.task.fields = f.typedIn(o.Values)
 	if !confirmed {
-		if fault := a.formOf(o).check(o.Values); fault.Key != "" {
+		if fault := f.check(o.Values); fault.Key != "" {
 			return refuse(fault)
 		}
 		if a.Preview != nil {

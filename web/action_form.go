@@ -38,6 +38,9 @@ type input struct {
 	Options      []option
 	Optional     bool
 	Folded       bool // under "More settings"; it should be optional
+
+	flag    string // of the command, if it differs from Name; a refusal of either names this field
+	isTyped bool   // it has a text that the form has not proposed
 }
 
 type option struct {
@@ -54,6 +57,19 @@ func ask(kind inputKind, name, key string) input {
 func (in input) optional() input { in.Optional = true; return in }
 
 func (in input) preset(value string) input { in.Value = value; return in }
+
+func (in input) forFlag(name string) input { in.flag = name; return in }
+
+// typedIn returns the fields, and marks those into which something was typed.
+func (f form) typedIn(values url.Values) []input {
+	fields := slices.Clone(f.Fields)
+	for i, in := range fields {
+		value := strings.TrimSpace(values.Get(in.Name))
+		isChoice := in.Kind == inputCheck || len(in.Options) > 0
+		fields[i].isTyped = !isChoice && value != "" && value != in.Value
+	}
+	return fields
+}
 
 // Folds reports whether the form has further settings.
 func (f form) Folds() bool {

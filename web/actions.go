@@ -37,7 +37,7 @@ func actions() []action {
 		{Name: "move", Tab: "people", Template: "todo", Form: moveForm, Preview: previewMove, Do: moveVault},
 
 		{Name: "finish", Tab: "deletions", Template: "request", Kit: true, Form: requestForm, Do: finishChange},
-		{Name: "veto", Tab: "deletions", Template: "request", Kit: true, Form: requestForm, Do: vetoRequest},
+		{Name: "veto", Tab: "deletions", Template: "request", Kit: true, Form: vetoForm, Do: vetoRequest},
 		{Name: "undo", Tab: "deletions", Template: "request", Form: requestForm, Do: undoDeletion},
 		{Name: "acknowledge", Tab: "deletions", Preview: previewNews, Do: acknowledgeNews},
 		{Name: "seen", Tab: "overview", Preview: previewNews, Do: acknowledgeNews},

@@ -74,5 +74,5 @@ func lookAtActions(t *testing.T, tag string) {
 	preview := confirmation(show("revoke-preview", m, v+"revoke?run=1", url.Values{"device": {"key2"}}, confirms))
 	preview.Set("kit", "abandon")
 	show("wrong-kit", m, v+"revoke?run=1", preview, "outcome bad")
-	show("moved", m, v+"move?run=1", confirmation(show("move-preview", m, v+"move?run=1", url.Values{}, confirms)), "finding good")
+	show("moved", m, v+"move?run=1", confirmation(show("move-preview", m, v+"move?run=1", url.Values{}, confirms)), "is moved")
 }

@@ -63,7 +63,7 @@ func eventful() *fake {
 	facts.Requests[0].Changes = troubled().d.Open[1].Facts.Changes
 	facts.Due, facts.Leaving = []overview.Due{{Kind: follow.Leaves, Name: "garage"}}, []string{"garage"}
 	facts.Losses = []overview.SuddenLoss{
-		{Key: "a", ID: "a1", Before: noon.Add(-day), Kept: true, Host: "till", Paths: []string{"/var/lib/till"}, Snapshot: "9e07", Inside: "/", Newest: "51c0"},
+		{Key: "a", ID: "a1", Before: noon.Add(-day), Kept: true, Host: "till", Paths: []string{"/var/lib/till"}, Snapshot: "9e07", Newest: "51c0"},
 		{Key: "b", ID: "b1", Bucket: "photos"},
 	}
 	facts.Concerns = append([]overview.Concern{
@@ -212,9 +212,8 @@ func TestAConcernHasOneButtonAndNoCommand(t *testing.T) {
 	}
 	for _, kind := range constantsOf(t, "vault/status", "StepKind") {
 		f := eventful().facts
-		f.Next.Kind, f.NextForVotes.Kind = status.StepKind(kind), status.StepKind(kind)
-		f.Next.Names, f.NextForVotes.Names = []string{"/usb"}, []string{"/usb"}
-		f.Concerns = append(f.Concerns, overview.Concern{Kind: health.VotesLost, Severity: "warning"})
+		f.Next = status.Step{Kind: status.StepKind(kind), Names: []string{"/usb"}}
+		f.Concerns = append(f.Concerns, overview.Concern{Kind: health.VotesLost, Severity: "warning"}.With(f.Store.Plan(f.Next)...))
 		all = append(all, f)
 	}
 	for _, f := range all {

@@ -55,7 +55,8 @@ func TestNoPageOfALoneOwnerSpeaksOfANetwork(t *testing.T) {
 	names := []string{"well", "troubled", "new", "dead"}
 	m := newMachine(t, names, onOwnDisks(healthy()), troubled, onOwnDisks(empty()), dead).withStore(situation.Store{Alone: true}).withStored()
 	m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n")
-	failed := taskView{Title: say("job_run"), Started: noon, Result: concern{Tone: bad, Text: say("job_run_failed")}, Lines: []string{"too few operators answer"}}
+	failed := taskView{Title: say("job_run"), Started: noon, Lines: []string{"too few operators answer"}}
+	failed.claim = concern{Tone: bad, Text: say("job_run_failed")}
 	m.tasks[taskKey{"job", "nightly"}] = &task{view: failed}
 	m.serve().until("vault/well/jobs", "too few operators answer")
 	pages := []string{"start", "recover", "kept", "do/alone?run=1", "do/keep-copy?run=1"}
@@ -90,7 +91,7 @@ func TestNoVerdictOfALoneOwnerSpeaksOfANetwork(t *testing.T) {
 	for _, flaw := range healthtest.Flaws() {
 		f := onOwnDisks(alarmed()).facts
 		f.Verdict, f.Concerns = flaw.Facts().Verdict(), flaw.Facts().Concerns()
-		f.Ending, f.Due, f.NextForVotes.Kind = []string{"seat-2"}, []overview.Due{{Kind: follow.Renew, Name: "seat-2"}}, status.StepRenewVotes
+		f.Ending, f.Due = []string{"seat-2"}, []overview.Due{{Kind: follow.Renew, Name: "seat-2"}}
 		if !slices.Contains(needsOthers, string(flaw.Kind)) {
 			states[string(flaw.Kind)] = f
 		}
@@ -142,7 +143,7 @@ func TestAnUnprintedKitIsOneNote(t *testing.T) {
 	here, lacks := overview.Concern{Kind: health.KitHere, Severity: "note"}, overview.Concern{Kind: health.KitLacksPlace, Key: "/mnt/c", Severity: "note"}
 	for want, concerns := range map[string][]overview.Concern{"an earlier print is out of date": {here, lacks}, "--noted": {lacks}} {
 		f := onOwnDisks(healthy())
-		f.facts.Concerns = concerns
+		f.facts.Concerns, f.facts.NotOnPaper = concerns, []string{"/mnt/c"}
 		body := newMachine(t, []string{"shop"}, f).serve().until("vault/shop/", want)
 		if strings.Contains(body, "do/printed") == strings.Contains(body, "--noted") {
 			t.Errorf("%s:\n%s", want, body)

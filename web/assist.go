@@ -13,6 +13,7 @@ type assistView struct {
 	Vault, URL string
 	Open       bool // she has made a line
 	Line       answer[invite.Assistance]
+	Given      verdictView // is shown once her share is sent
 	Outcome    *taskView
 }
 
@@ -40,7 +41,10 @@ func (s *Server) showAssist(w http.ResponseWriter, r *http.Request, g guarded) {
 			return s.assist(ctx, g, false)
 		}}, patience)
 	}
-	p := s.wardPage(g, s.docketOf(g), "assist", view)
+	k := s.docketOf(g)
+	given := concern{Tone: sound, Text: say("assist_given"), Next: say("assist_given_next", "need", view.Line.Value.Needed)}
+	view.Given = judge(outcome{claim: given}.beside(k.verdict(g)))
+	p := s.wardPage(g, k, "assist", view)
 	p.Age = nil
 	s.render(w, r, p)
 }
@@ -57,7 +61,7 @@ func (s *Server) giveShare(w http.ResponseWriter, r *http.Request, g guarded) {
 	words, sure := invite.Words(r.PostFormValue("words")), r.PostFormValue("sure") != ""
 	s.act(w, r, taskKey{kind("assist", g.Vault), "share"}, say("act_working"), func(ctx context.Context, _ *task) (concern, error) {
 		if !sure {
-			return refusal(say("assist_unsure"))
+			return refusal(say("assist_unsure")), nil
 		}
 		defer g.assistance.expire()
 		_, err := s.people().Give(ctx, g.Vault, words)

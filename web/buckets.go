@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"holdfast/bucket/accesskeys"
+	"holdfast/ledger"
 	"holdfast/web/overview"
 )
 
@@ -14,6 +15,7 @@ type bucketsView struct {
 	Cause, KeysUnread string
 	Keys              []keyView
 	NoGateway         concern
+	OnlyReads         bool   // this machine can change no bucket
 	URL               string // of the vault
 }
 
@@ -28,6 +30,7 @@ func (s *Server) showBuckets(w http.ResponseWriter, r *http.Request, v *vaultSta
 	work := func(ctx context.Context) (overview.Stored, error) { return s.askStored(ctx, v.name) }
 	q := question[overview.Stored]{every: renewal(v.stored.peek().Err), work: work}
 	view := bucketsView{answer: v.stored.ask(s, q, patience).current(), URL: v.url, NoGateway: s.noGateway(v)}
+	view.OnlyReads = s.rightsIn(v) == ledger.Read
 	var err error
 	view.Keys, err = s.keysOf(v)
 	view.Cause, view.KeysUnread = causeOf(view.Err), causeOf(err)

@@ -169,7 +169,7 @@ func operatorRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []conce
 	case c.Kind == health.OperatorLeaving:
 		return []concern{{Tone: watch, Text: say("due_leaves", "names", f.Leaving), Next: say("next_status")}}
 	case c.Kind == health.VotesLost:
-		return []concern{withPlan(v, concern{Tone: watch, Text: say("lost_votes", "n", f.LostVotes)}, f.Store.Plan(f.NextForVotes))}
+		return []concern{withPlan(v, concern{Tone: watch, Text: say("lost_votes", "n", f.LostVotes)}, c.Plan())}
 	case len(f.Due) == 0:
 		return nil
 	}

@@ -46,21 +46,22 @@ func (h transcript) exitName() string {
 	return ""
 }
 
-// failed words the failure of a command with its cause and its remedies, and unfolds its messages.
+// failed words the failure of a command by its exit code and its remedies, and unfolds its messages.
 func failed(t *task, heard transcript, verdict phrase, err error) concern {
-	t.change(func(v *taskView) { v.Unfolded = true })
 	m := decoded[messages.Failure](heard)
+	if m != nil && t.isRefused(*m) {
+		return t.refusedInput(verdict, *m)
+	}
+	t.unfold()
 	if m == nil {
-		if err != nil {
-			t.log(err.Error())
-		}
+		t.log(causeOf(err))
 		return concern{Tone: bad, Text: verdict, Next: say("exit_other")}
 	}
 	cause := sayCause(jobs.Cause(m.Error.Code))
-	if m.Error.Code == "E_FAILED" { // its remedies are guesses, which the hint has
+	if m.Error.Code == "E_FAILED" { // its remedies are guesses, which the details have
 		return concern{Tone: bad, Text: verdict, Next: cause}
 	}
-	c := withPlan(t.vault, concern{Tone: bad, Text: verdict}, m.Remedies)
+	c := withPlan(t.vault, concern{Tone: bad, Text: verdict}, withKinds(m.Remedies))
 	c.Next = cause.followedBy(c.Next)
 	return c
 }

@@ -106,7 +106,10 @@ func stagesOf(f overview.Facts, r overview.Request) []stage {
 		}
 	}
 	if !r.State.Open() && r.State != ledger.StateCertified {
-		end := stage{"stopped", say("state_" + string(r.State)), say("as_is", "text", r.Vetoes)}
+		end := stage{Class: "stopped", Name: say("state_" + string(r.State))}
+		if len(r.Vetoes) > 0 {
+			end.Detail = say("by_names", "names", r.Vetoes)
+		}
 		return append(all[:at], end)
 	}
 	return all

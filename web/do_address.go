@@ -36,7 +36,7 @@ func showAddress(_ context.Context, o *order) (report, error) {
 	if m == nil {
 		return o.failed(heard, err)
 	}
-	done := concern{Tone: good, Text: say("address_send"), Next: say("address_send_next")}
+	done := concern{Tone: sound, Text: say("address_send"), Next: say("address_send_next")}
 	return report{concern: done, Lines: []copyLine{{say("address_names", "addresses", m.Addresses), m.Line}}}, nil
 }
 

@@ -13,7 +13,7 @@ import (
 func aloneForm(o *order) form {
 	ticked := o.Values["path"]
 	return form{Body: pickerIn(browsedIn(o.Values), ticked, ticked), Fields: []input{
-		ask(inputLines, "paths", "alone_paths").optional(), ask(inputLines, "stores", "alone_stores"),
+		ask(inputLines, "paths", "alone_paths").optional(), ask(inputLines, "stores", "alone_stores").forFlag("store"),
 		ask(inputLines, "exclude", "exclude").optional(), ask(inputTime, "hour", "daily_hour").preset(defaultHour).optional(),
 	}}
 }
@@ -43,12 +43,15 @@ func previewAlone(_ context.Context, o *order) (report, error) {
 	if len(paths) == 0 {
 		return refuse(say("folders_none"))
 	}
-	if slices.ContainsFunc(slices.Concat(paths, stores), func(path string) bool { return !filepath.IsAbs(path) }) {
-		return refuse(say("restore_relative"))
+	if hasRelative(paths) {
+		return refuseField("alone_paths", say("restore_relative"))
+	}
+	if hasRelative(stores) {
+		return refuseField("alone_stores", say("restore_relative"))
 	}
 	for _, path := range paths {
 		if slices.ContainsFunc(stores, func(store string) bool { return filepath.Clean(store) == filepath.Clean(path) }) {
-			return refuse(say("alone_in_itself", "path", path))
+			return refuseField("alone_stores", say("alone_in_itself", "path", path))
 		}
 	}
 	heard, err := o.run(aloneArgs(o, "--dry-run")...)

@@ -43,7 +43,7 @@ func addKey(_ context.Context, o *order) (report, error) {
 		return o.failed(heard, err)
 	}
 	return report{
-		concern: concern{Tone: good, Text: say("key_added", "name", o.get("name")), Next: say("key_added_next")},
+		concern: concern{Tone: sound, Text: say("key_added", "name", o.get("name")), Next: say("key_added_next")},
 		Lines:   keyLines(k),
 	}, nil
 }

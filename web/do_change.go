@@ -19,7 +19,7 @@ func (o *order) change(args ...string) (report, error) {
 	case m == nil || err != nil && (m.State == "done" || heard.exitName() != "E_RETENTION"):
 		return o.failed(heard, err)
 	case m.State == "done":
-		return withHandover(report{concern: concern{Tone: good, Text: say("change_done"), Next: say("change_done_next")}}, heard), nil
+		return withHandover(report{concern: concern{Tone: sound, Text: say("change_done"), Next: say("change_done_next")}}, heard), nil
 	}
 	return withHandover(report{concern: concern{Tone: watch, Text: say("change_waits"), Next: say("change_waits_next")}}, heard), nil
 }

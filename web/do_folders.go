@@ -132,7 +132,7 @@ func previewFolders(_ context.Context, o *order) (report, error) {
 		return refuse(say("folders_same"))
 	case len(wanted) == 0 && o.job().Value("files-from") == "":
 		return refuse(say("folders_none"))
-	case slices.ContainsFunc(wanted, func(path string) bool { return !filepath.IsAbs(path) }):
+	case hasRelative(wanted):
 		return refuse(say("restore_relative"))
 	case removes && setup.MixesPaths(o.job()):
 		return refuse(say("folders_mixed"))

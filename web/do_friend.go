@@ -22,7 +22,7 @@ func friendsFolder(o *order) string { return typedPlace(o.get("folder")) }
 
 func previewFriendsCopy(_ context.Context, o *order) (report, error) {
 	if !filepath.IsAbs(friendsFolder(o)) {
-		return refuse(say("restore_relative"))
+		return refuseField("friend_folder", say("restore_relative"))
 	}
 	plan := concern{Tone: still, Text: say("friend_plan", "name", o.get("name"), "offer", o.get("offer"), "folder", friendsFolder(o))}
 	return report{concern: plan, Points: []phrase{say("friend_service"), say("friend_no_login")}}, nil
@@ -52,9 +52,9 @@ func (o *order) runKeep(args []string) (report, error) {
 		return o.failed(heard, err)
 	}
 	name := o.get("name")
-	r := report{concern: concern{Tone: good, Text: say("friend_offer_changed", "name", name), Buttons: []link{o.button("keep-line", "name", name)}}}
+	r := report{concern: concern{Tone: sound, Text: say("friend_offer_changed", "name", name), Buttons: []link{o.button("keep-line", "name", name)}}}
 	if m := decoded[messages.KeepLine](heard); m != nil {
-		r.concern = concern{Tone: good, Text: say("shop_send", "name", name), Next: say("friend_send_next", "span", friendrpc.LineLife)}
+		r.concern = concern{Tone: sound, Text: say("shop_send", "name", name), Next: say("friend_send_next", "span", friendrpc.LineLife)}
 		r.Lines = []copyLine{{say("friend_line", "name", name), m.Line}}
 		if m.Limit != "" && len(m.Addresses) > 0 {
 			r.Points = []phrase{say("friend_limit_"+string(m.Limit), "address", m.Addresses[0])}

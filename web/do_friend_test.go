@@ -66,6 +66,7 @@ func TestAFriendAppearsByName(t *testing.T) {
 	f := onOwnDisks(healthy())
 	f.facts.Copies = []holdings.Copy{{ID: "1", Address: address, Name: "ben", Complete: noon, AsOf: noon, Keyed: true, Remote: true}}
 	f.facts.Verdict, f.facts.Next = status.VerdictLost, status.Step{Kind: status.StepFromCopy, Names: []string{address}}
+	f.facts.NotOnPaper = []string{"/mnt/c", address}
 	f.facts.Concerns = []overview.Concern{
 		{Kind: health.OffsiteRefused, Key: "1", Severity: "warning"}, {Kind: health.KitLacksPlace, Key: "/mnt/c, " + address, Severity: "note"},
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"holdfast/app/messages"
+	"holdfast/ledger"
 )
 
 // noGateway has no tone while a gateway serves the vault on this machine.
@@ -11,12 +12,29 @@ func (s *Server) noGateway(v *vaultState) concern {
 	if s.askEndpoint(context.Background(), v.name) != "" { // it reads only local files
 		return concern{}
 	}
-	return concern{Tone: still, Text: say("gateway_none"), Next: say("gateway_none_next"), Buttons: []link{v.button("start-gateway")}}
+	c := concern{Tone: still, Text: say("gateway_none"), Next: say("gateway_none_next"), Buttons: []link{v.button("start-gateway")}}
+	switch s.rightsIn(v) {
+	case ledger.Read: // a gateway here would only read
+		c.Next, c.Buttons = say("gateway_only_reads"), []link{v.button("resume")}
+	case ledger.Append:
+		c.Next, c.Buttons = say("exit_no_right"), nil
+	}
+	return c
+}
+
+// rightsIn returns this machine's rights without asking a node; empty if its profile cannot be read.
+func (s *Server) rightsIn(v *vaultState) ledger.Rights {
+	p, _ := s.cfg.Home.Load(v.name)   // the overview says why
+	g, _ := ledger.ReadGrant(p.Grant) // likewise
+	return g.Rights
 }
 
 func startGatewayForm(o *order) form {
 	if endpoint := o.askEndpoint(context.Background(), o.Vault.name); endpoint != "" {
 		return obstacle(say("gateway_runs", "address", endpoint))
+	}
+	if rights := o.rightsIn(o.Vault); rights == ledger.Read || rights == ledger.Append {
+		return form{Obstacle: o.noGateway(o.Vault)}
 	}
 	listen := ask(inputText, "listen", "gateway_listen").optional()
 	listen.Folded = true
@@ -43,7 +61,7 @@ func startGateway(ctx context.Context, o *order) (r report, err error) {
 			r.Lines = keyLines(first)
 		}
 	}
-	r.Tone = good
+	r.Tone = sound
 	r.Text = say("gateway_runs", "address", o.askEndpoint(ctx, o.Vault.name))
 	r.Buttons = []link{o.Vault.button("make-bucket"), o.Vault.button("add-key")}
 	return r, nil
@@ -58,6 +76,6 @@ func makeBucket(_ context.Context, o *order) (report, error) {
 	if heard, err := o.run("bucket", "create", "--", name); err != nil {
 		return o.failed(heard, err)
 	}
-	done := concern{Tone: good, Text: say("bucket_made", "name", name), Buttons: []link{o.Vault.button("add-key", "bucket", name)}}
+	done := concern{Tone: sound, Text: say("bucket_made", "name", name), Buttons: []link{o.Vault.button("add-key", "bucket", name)}}
 	return report{concern: done}, nil
 }

@@ -29,9 +29,10 @@ type personView[T any] struct {
 
 // invitedView is the view model of the template "invitations".
 type invitedView struct {
-	All     []invite.Invitation
-	URL     string // that verifies and withdraws
-	Appoint string // empty in the set-up
+	All      []invite.Invitation
+	URL      string // that verifies and withdraws
+	Appoint  string // empty in the set-up, and while too few are confirmed
+	AreFirst bool   // the vault has no guardians, so they are appointed together
 }
 
 func (s *Server) showPeople(w http.ResponseWriter, r *http.Request, v *vaultState) {
@@ -49,7 +50,10 @@ func (s *Server) showPeople(w http.ResponseWriter, r *http.Request, v *vaultStat
 	})
 	if names := s.candidates(k.Facts); k.Have && len(names) > 0 {
 		all := slices.DeleteFunc(slices.Clone(s.invitations()), func(i invite.Invitation) bool { return !slices.Contains(names, i.Name) })
-		view.Invited = invitedView{all, v.url + "/invitation", v.doURL("appoint")}
+		view.Invited = invitedView{All: all, URL: v.url + "/invitation", AreFirst: len(k.Guardians) == 0}
+		if !view.Invited.AreFirst || len(s.newcomers(k.Facts)) > 1 {
+			view.Invited.Appoint = v.doURL("appoint")
+		}
 	}
 	s.render(w, r, s.factsPage(v, k, "people", view))
 }
@@ -64,6 +68,17 @@ func (s *Server) candidates(f overview.Facts) []string {
 		p, err := s.people().Guardian(name)
 		return err == nil && slices.Contains(f.Served, p.Key.String())
 	})
+}
+
+// newcomers offers the candidates whose words were compared.
+func (s *Server) newcomers(f overview.Facts) (all []option) {
+	verified := s.verified()
+	for _, name := range s.candidates(f) {
+		if slices.Contains(verified, name) {
+			all = append(all, option{Value: name, Label: say("as_is", "text", name), Chosen: len(f.Guardians) == 0})
+		}
+	}
+	return all
 }
 
 // manageInvitation invites, verifies or withdraws. Vault is the name that the guardian is shown.
@@ -124,7 +139,7 @@ func replaceGuardianForm(o *order) form {
 func inviteGuardian(ctx context.Context, o *order) (report, error) {
 	defer o.invited.expire()
 	i, err := o.Vault.InviteGuardian(ctx, o.get("name"), o.Values["old"])
-	r := report{concern: concern{Tone: good, Text: say("guardian_invited", "name", i.Name), Next: say("guardian_invited_next")}}
+	r := report{concern: concern{Tone: sound, Text: say("guardian_invited", "name", i.Name), Next: say("guardian_invited_next")}}
 	if few := new(guardians.TooFewError); errors.As(err, &few) && i.Name != "" {
 		r.Tone, r.Text, r.Next = watch, say("guardians_too_few", "need", few.Needed), say("guardians_too_few_next")
 		r.Buttons = []link{o.Vault.button("move")}
@@ -139,12 +154,7 @@ func inviteGuardian(ctx context.Context, o *order) (report, error) {
 
 func appointForm(o *order) form {
 	return factsForm(o, func(f overview.Facts) form {
-		newcomers, verified := input{Kind: inputMany, Name: "new", Label: say("appoint_whom")}, o.verified()
-		for _, name := range o.candidates(f) {
-			if slices.Contains(verified, name) {
-				newcomers.Options = append(newcomers.Options, option{Value: name, Label: say("as_is", "text", name)})
-			}
-		}
+		newcomers := input{Kind: inputMany, Name: "new", Label: say("appoint_whom"), Options: o.newcomers(f)}
 		switch {
 		case len(f.Guardians) == 0 && len(newcomers.Options) < 2:
 			return obstacle(say("appoint_two"))

@@ -61,7 +61,7 @@ func (o *order) changeJob(input string, flags ...string) (*messages.ConfigChange
 	args := slices.Concat([]string{"config", "change", "--config=" + o.cfg.JobsFile}, flags, []string{"--", o.get("job")})
 	heard, err := o.converseIn("", o.task, input, args)
 	if m := decoded[messages.ConfigChange](heard); m != nil {
-		return m, report{concern: concern{Tone: good, Text: say("job_changed", "job", o.get("job"))}}
+		return m, report{concern: concern{Tone: sound, Text: say("job_changed", "job", o.get("job"))}}
 	}
 	return nil, report{concern: failed(o.task, heard, say("job_unchanged"), err)}
 }
@@ -144,7 +144,7 @@ func previewKeep(_ context.Context, o *order) (report, error) {
 	if m == nil {
 		return r, nil
 	}
-	r = report{concern: concern{Tone: good, Text: say("keep_none_expire")}, Body: flags}
+	r = report{concern: concern{Tone: still, Text: say("keep_none_expire")}, Body: flags}
 	if m.Expiring > 0 {
 		r.Tone, r.Text = watch, say("keep_expiring", "number", strconv.Itoa(m.Expiring))
 	}
@@ -191,7 +191,7 @@ func routeForm(o *order, j jobs.Job) form {
 	f, n := testForm(o, j), j.Notify()
 	f.Fields = []input{
 		ask(inputText, "mail", "route_mail").preset(strings.Join(n.Mail, ", ")).optional(), ask(inputText, "smtp", "route_smtp").preset(n.SMTP).optional(),
-		ask(inputText, "smtp-user", "route_user").preset(n.SMTPUser).optional(), ask(inputSecret, "password", "route_password").optional(),
+		ask(inputText, "smtp-user", "route_user").preset(n.SMTPUser).optional(), ask(inputSecret, "password", "route_password").forFlag("smtp-password-file").optional(),
 		ask(inputSecret, "webhook", "route_webhook").optional(),
 	}
 	if n.Webhook != "" {

@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net/http"
-	"strings"
+	"slices"
 
 	"holdfast/health"
-	"holdfast/placement/holdings"
 	"holdfast/recovery/keptkit"
 	"holdfast/web/overview"
 )
@@ -40,11 +39,11 @@ func kitRow(v *vaultState, f overview.Facts) concern {
 }
 
 // paperRow names the places that the printed kit lacks. A command prints the address of a friend.
-func paperRow(places string, copies []holdings.Copy) concern {
-	next := say("kit_lacks_place_next")
-	for _, c := range copies {
-		if c.Name != "" && strings.Contains(places, c.Address) {
-			places, next = strings.ReplaceAll(places, c.Address, c.Name), say("kit_lacks_friend_next")
+func paperRow(f overview.Facts) concern {
+	places, next := slices.Clone(f.NotOnPaper), say("kit_lacks_place_next")
+	for _, c := range f.Copies {
+		if at := slices.Index(places, c.Address); at >= 0 && c.Name != "" {
+			places[at], next = c.Name, say("kit_lacks_friend_next")
 		}
 	}
 	return concern{Tone: still, Text: say("kit_lacks_place", "places", places), Next: next}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"holdfast/app/leaving"
 )
@@ -25,12 +26,12 @@ func nodeCommand(done string, args ...string) func(context.Context, *order) (rep
 	}
 }
 
-func (s *Server) leavingProgress() leaving.Progress {
+func (s *Server) leavingProgress(wait time.Duration) leaving.Progress {
 	return s.leaving.ask(s, question[leaving.Progress]{every: nodeEvery, work: func(ctx context.Context) (leaving.Progress, error) {
 		ctx, cancel := context.WithTimeout(ctx, nodeLimit)
 		defer cancel()
 		return s.askLeaving(ctx)
-	}}, patience).Value
+	}}, wait).Value
 }
 
 func (c Config) lookAtLeaving(ctx context.Context) (leaving.Progress, error) {
@@ -49,7 +50,7 @@ func (s *Server) leavingRows(p leaving.Progress) (concern, []concern) {
 			}
 			return concern{Tone: watch, Text: say("leave_partly"), Next: say("leave_partly_next"), Buttons: buttons}, rows
 		}
-		return concern{Tone: good, Text: say("leave_safe"), Next: say("leave_safe_next"), Buttons: buttons}, nil
+		return concern{Tone: sound, Text: say("leave_safe"), Next: say("leave_safe_next"), Buttons: buttons}, nil
 	}
 	top := concern{Tone: watch, Text: say("leave_waits"), Next: say("leave_done_next"), Buttons: []link{s.button("stay")}}
 	if len(p.Losses) > 0 {
@@ -73,7 +74,7 @@ func ownerOf(v leaving.Vault) string { return cmp.Or(v.Owner, v.ID) }
 
 func withoutForm(o *order) form {
 	vaults := input{Kind: inputMany, Name: "without", Label: say("without_vaults")}
-	for _, l := range o.leavingProgress().Losses {
+	for _, l := range o.leavingProgress(patience).Losses {
 		harm := map[leaving.Harm]string{leaving.None: "without_margin", leaving.Margin: "without_margin", leaving.Data: "without_data"}[l.Harm]
 		about := say(cmp.Or(harm, "without_unknown"))
 		if l.Stops {

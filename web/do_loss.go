@@ -50,7 +50,7 @@ func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 	default:
 		row.Next = say("sudden_expires", "time", l.Before)
 	}
-	back := v.url + "/restore?" + url.Values{"snapshot": {l.Snapshot}, "path": {l.Inside}}.Encode()
+	back := v.wholeRestoreURL(l.Snapshot)
 	if l.OnlyMissing {
 		back = v.doURL("rewind", "bucket", l.Bucket, "to", l.Before.Format(time.RFC3339), "missing", "yes")
 	} else if l.Bucket != "" {
@@ -95,5 +95,11 @@ func acceptLoss(_ context.Context, o *order) (report, error) {
 	if l.Change.Routine() > 0 && o.get("always") == "" {
 		points = append(points, say("sudden_taught"))
 	}
-	return report{concern: concern{Tone: good, Text: say("sudden_done"), Next: say("sudden_done_next")}, Points: points}, nil
+	return report{concern: concern{Tone: sound, Text: say("sudden_done"), Next: say("sudden_done_next")}, Points: points}, nil
+}
+
+// wholeRestoreURL leads to all of a snapshot. An alarm names only the folders that had enough old files to raise it,
+// and the same attack may have taken the others.
+func (v *vaultState) wholeRestoreURL(id string) string {
+	return v.url + "/restore?" + url.Values{"snapshot": {id}, "path": {"/"}}.Encode()
 }

@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"holdfast/app/messages"
@@ -19,9 +18,9 @@ func moveSwitches() []string {
 
 func moveForm(o *order) form {
 	return factsForm(o, func(f overview.Facts) (moving form) {
-		people, verified := ask(inputMany, "guardian", "move_guardians").optional(), o.verified()
-		if slices.ContainsFunc(o.candidates(f), func(name string) bool { return slices.Contains(verified, name) }) {
-			for _, name := range verified {
+		people := ask(inputMany, "guardian", "move_guardians").optional()
+		if len(o.newcomers(f)) > 0 {
+			for _, name := range o.verified() {
 				people.Options = append(people.Options, option{Value: name, Label: say("as_is", "text", name)})
 			}
 			moving.Fields = append(moving.Fields, people)
@@ -122,7 +121,7 @@ func previewMove(_ context.Context, o *order) (report, error) {
 	}
 	r.Points, r.Body = append(r.Points, place, guarded), args
 	for _, t := range v.Times {
-		r.Points = append(r.Points, say("move_time", "meaning", purposeOf(t), "days", daysOf(t)))
+		r.Points = append(r.Points, say("move_time", "meaning", purposeOf(t), "days", daysOf(t.Seconds)))
 	}
 	if onOwnDisks && len(guardians) == 0 {
 		r.Points = append(r.Points, say("times_skipped"))
@@ -160,7 +159,7 @@ type todoView struct {
 func moveVault(_ context.Context, o *order) (report, error) {
 	args, _ := o.Previewed.Body.([]string)
 	if !o.know(o.Vault).Facts.Voters.Accept() { // the lines name the new kit before jobs write to its vault
-		o.task.change(func(v *taskView) { v.Unfolded = true })
+		o.task.unfold()
 	}
 	heard, err := o.run(args...)
 	end, room := decoded[messages.MoveEnd](heard), decoded[messages.MoveRoom](heard)
@@ -170,11 +169,11 @@ func moveVault(_ context.Context, o *order) (report, error) {
 	case end == nil:
 		return o.failed(heard, err)
 	case !end.Switched:
-		o.task.change(func(v *taskView) { v.Unfolded = true })
+		o.task.unfold()
 		return report{concern: concern{Tone: bad, Text: say("move_unproven"), Next: say("move_unproven_next")}}, nil
 	}
 	o.forgetVault(o.Vault)
-	r := report{concern: concern{Tone: good, Text: say("move_done"), Next: say("move_done_next", "name", end.OldName)}}
+	r := report{concern: concern{Tone: sound, Text: say("move_done"), Next: say("move_done_next", "name", end.OldName)}}
 	if r.Body = (todoView{setup.LastKit(o.cfg.Home).Files(), end.Todo}); err != nil {
 		r.Tone = watch
 	}

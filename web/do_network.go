@@ -36,7 +36,7 @@ func createNetwork(_ context.Context, o *order) (report, error) {
 	if err != nil {
 		return o.failed(heard, err)
 	}
-	done := concern{Tone: good, Text: say("create_done", "network", network), Next: say("create_done_next")}
+	done := concern{Tone: sound, Text: say("create_done", "network", network), Next: say("create_done_next")}
 	done.Buttons = []link{o.button("invite"), {URL: o.root() + "/setup", Text: say("welcome_setup")}}
 	return report{concern: done}, nil
 }
@@ -70,7 +70,7 @@ func inviteShop(_ context.Context, o *order) (report, error) {
 	if inv == nil {
 		return o.failed(heard, err)
 	}
-	done := concern{Tone: good, Text: say("shop_send", "name", inv.Name), Next: say("shop_send_next", "time", inv.Expires)}
+	done := concern{Tone: sound, Text: say("shop_send", "name", inv.Name), Next: say("shop_send_next", "time", inv.Expires)}
 	r := report{concern: done, Lines: []copyLine{{say("join_line"), inv.Code}}}
 	if known := o.network.peek().Value.Admissions; known.Following && !inv.Merchant {
 		r.Points = []phrase{say("shop_admission", "n", known.Quorum, "names", operatorNames(known.Deciders))}

@@ -27,13 +27,9 @@ func requestForm(o *order) form {
 
 // adviceOn says what an open request waits for, and how it is stopped or completed.
 func adviceOn(v *vaultState, f overview.Facts, r overview.Request) (next phrase, buttons []link) {
-	var names []string
-	for _, g := range f.Guardians {
-		names = append(names, g.Name)
-	}
-	next, buttons = say("next_veto_owner"), []link{v.button("veto", "request", r.ID)}
-	if len(names) > 0 {
-		next = say("next_veto_guardian", "names", names)
+	next = whoVetoes(f, r)
+	if r.OwnerVetoes {
+		buttons = []link{v.button("veto", "request", r.ID)}
 	}
 	switch {
 	case r.Kind != ledger.RequestCharter:
@@ -45,6 +41,31 @@ func adviceOn(v *vaultState, f overview.Facts, r overview.Request) (next phrase,
 		next = say("next_approvals", "n", f.Threshold-len(r.Approvals), "veto", next)
 	}
 	return next, buttons
+}
+
+func whoVetoes(f overview.Facts, r overview.Request) phrase {
+	var names []string
+	for _, g := range f.Guardians {
+		names = append(names, g.Name)
+	}
+	switch {
+	case len(names) == 0:
+		return say("next_veto_owner")
+	case r.OwnerVetoes:
+		return say("next_veto_guardian", "names", names)
+	}
+	return say("next_veto_only_guardian", "names", names)
+}
+
+// vetoForm does not ask for a kit that the vault would refuse.
+func vetoForm(o *order) form {
+	f := o.know(o.Vault).Facts
+	for _, r := range f.Requests {
+		if r.ID == o.get("request") && r.State.Open() && !r.OwnerVetoes {
+			return obstacle(whoVetoes(f, r))
+		}
+	}
+	return requestForm(o)
 }
 
 // requestName says which request a result is about; nothing if the address names none.
@@ -119,7 +140,7 @@ func acknowledgeNews(_ context.Context, o *order) (report, error) {
 	if err != nil || r.Tone == bad {
 		return r, err
 	}
-	if r.Tone, r.Text = good, say("news_done"); len(r.Points) > 0 {
+	if r.Tone, r.Text = sound, say("news_done"); len(r.Points) > 0 {
 		r.Tone, r.Next = watch, say("news_late")
 	}
 	return r, nil

@@ -8,19 +8,19 @@ import (
 	"strings"
 
 	"holdfast/app/messages"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/linkguard"
 	"holdfast/ledger"
 	"holdfast/p2p/network/invitation"
+	"holdfast/recovery/resume"
+	"holdfast/recovery/settings"
 	"holdfast/web/overview"
 )
 
 // recoveredVault returns the vault of a machine that has one, and may only read it.
 func (s *Server) recoveredVault() *vaultState {
 	names, _ := s.names() // setup says why they cannot be read
-	if len(names) != 1 {
-		return nil
-	}
-	p, _ := s.cfg.Home.Load(names[0])
-	if g, err := ledger.ReadGrant(p.Grant); err != nil || g.Rights.CanAppend() {
+	if len(names) != 1 || s.rightsIn(s.vault(names[0])) != ledger.Read {
 		return nil
 	}
 	return s.vault(names[0])
@@ -53,7 +53,7 @@ func resumeForm(o *order) form {
 func previewResumption(_ context.Context, o *order) (report, error) {
 	paths, f := pathsIn(o.get("paths")), o.know(o.Vault).Facts
 	if i := slices.IndexFunc(paths, func(p string) bool { return !isFolder(p) }); i >= 0 {
-		return refuse(say("resume_no_folder", "path", paths[i]))
+		return refuseField("step_folders", say("resume_no_folder", "path", paths[i]))
 	}
 	if f.HasStopped {
 		return refuse(say("backups_stopped_recovered", "names", f.Next.Names))
@@ -68,7 +68,9 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 			r.Points = append(r.Points, say("resume_operator", "offer", o.get("offer")))
 		}
 	}
-	r.Points = append(r.Points, leftBehind(f, paths)...)
+	jobs := resume.RulesFor(f.Former, paths)
+	r.Body = jobs
+	r.Points = slices.Concat(r.Points, rulePoints(jobs), leftBehind(f, paths))
 	for _, d := range deviceOptions(f) {
 		if slices.Contains(o.Values["device"], d.Value) {
 			r.Points = append(r.Points, say("revoke_effect", "name", d.Label))
@@ -84,6 +86,35 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 		r.Points = append(r.Points, voided(f)...)
 	}
 	return r, nil
+}
+
+// rulePoints shows each rule that is taken over, since a thief may have written it.
+func rulePoints(jobs []settings.Job) (points []phrase) {
+	for _, j := range jobs {
+		for _, k := range j.Keys.Without("paths") {
+			points = append(points, say("resume_rule", "paths", j.Paths(), "rule", k.Name, "values", wholeText(strings.Join(k.Values, ", "))))
+		}
+	}
+	return points
+}
+
+func (s *Server) reviewedFile() string { return filepath.Join(s.cfg.Home.Dir, "resume-from-page.toml") }
+
+// writeReviewed writes the jobs of the preview into a file for setup, and returns the flags that accept it.
+func writeReviewed(o *order) (flags []string, _ error) {
+	jobs, _ := o.Previewed.Body.([]settings.Job)
+	if len(jobs) == 0 {
+		return nil, nil
+	}
+	jobs = slices.Clone(jobs)
+	for i, j := range jobs {
+		if o.get("hour") != "" {
+			jobs[i].Keys = j.Keys.With("schedule", "daily "+o.get("hour"))
+		}
+	}
+	file := o.reviewedFile()
+	text := resume.Text(resume.ItemsOf(settings.Settings{Jobs: jobs}))
+	return []string{"--take-over", "--resume=" + file}, atomicfile.WriteFile(file, []byte(text), 0o600)
 }
 
 // leftBehind names each path of the earlier backups that lies in none of the folders.
@@ -114,7 +145,12 @@ func resumeBackups(_ context.Context, o *order) (report, error) {
 			return report{concern: joined}, nil
 		}
 	}
-	flags := []string{"--config=" + o.cfg.JobsFile, "--language=" + o.Language}
+	flags, err := writeReviewed(o)
+	if err != nil {
+		return report{}, err
+	}
+	defer linkguard.Remove(o.reviewedFile())
+	flags = append(flags, "--config="+o.cfg.JobsFile, "--language="+o.Language)
 	for _, key := range o.Values["device"] {
 		switch heard, err := o.runWithKit("vault", "device", "revoke", "--", key); {
 		case heard.exitName() == "E_NO_RIGHT": // as for a machine that is revoked already; setup fails unless it is

@@ -76,6 +76,8 @@ func (m rewound) obstacle(o *order) phrase {
 	switch {
 	case m.Locked > 0 && o.get("drop-locked") == "":
 		return say("rewind_needs_locked", "choice", say("rewind_locked"))
+	case m.Exposed > 0:
+		return say("rewind_exposes", "n", int(m.Exposed))
 	case !m.Complete && o.get("allow-incomplete") == "":
 		return say("rewind_needs_incomplete", "choice", say("rewind_incomplete"))
 	}
@@ -91,6 +93,8 @@ func previewRewind(_ context.Context, o *order) (report, error) {
 		return refuse(m.obstacle(o))
 	case len(m.points()) == 0 && o.get("missing") != "":
 		return refuse(say("changes_nothing"))
+	case len(m.points()) == 0 && m.Closed != nil:
+		return refuse(say("changes_nothing").followedBy(say("rewind_closed")))
 	case len(m.points()) == 0:
 		return refuse(say("rewind_same", "bucket", o.get("bucket"), "time", m.To))
 	}
@@ -100,6 +104,9 @@ func previewRewind(_ context.Context, o *order) (report, error) {
 		r.Text, r.Next = say("changes_plan", "bucket", o.get("bucket")), say("changes_plan_next")
 	}
 	r.Points, r.Body = m.points(), time.Time(m.To)
+	if m.Closed != nil {
+		r.Points = append(r.Points, say("rewind_closed"))
+	}
 	if !m.Existed && m.Prefix == "" {
 		r.Points = append(r.Points, say("rewind_removes_bucket"))
 	}
@@ -116,11 +123,22 @@ func rewind(_ context.Context, o *order) (report, error) {
 	if o.get("missing") != "" {
 		return m.result(o, say("rewind_missing_done", "bucket", o.get("bucket"))), nil
 	}
+	if m.Closed != nil {
+		return m.result(o, say("rewind_objects_done", "bucket", o.get("bucket"), "time", m.To)), nil
+	}
 	return m.result(o, say("rewind_done", "bucket", o.get("bucket"), "time", m.To)), nil
 }
 
 func (m rewound) result(o *order, verdict phrase) report {
-	done := concern{Tone: good, Text: verdict}
+	done := concern{Tone: sound, Text: verdict}
+	var lines []copyLine
+	if m.Closed != nil {
+		done.Next = say("rewind_closed")
+		lines = []copyLine{{say("rewind_reopen"), m.Closed.Reopen}}
+	}
+	if m.Closed != nil || m.Conflicts > 0 { // not all is as it was
+		done.Tone = watch
+	}
 	if m.UndoSince != nil {
 		undo := o.Vault.doURL("undo-changes", "bucket", o.get("bucket"), "key", table.ByRewind, "since", fieldTime(m.UndoSince.OrZero()), "until", fieldTime(m.UndoUntil.OrZero()))
 		done.Buttons = []link{{URL: undo, Text: say("rewind_undo")}}
@@ -129,5 +147,5 @@ func (m rewound) result(o *order, verdict phrase) report {
 		undo := o.Vault.doURL("rewind", "bucket", o.get("bucket"), "to", m.Undo.OrZero().Format(time.RFC3339))
 		done.Buttons = []link{{URL: undo, Text: say("rewind_undo")}}
 	}
-	return report{concern: done, Points: m.conflicts()}
+	return report{concern: done, Points: m.conflicts(), Lines: lines}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"time"
 
 	"holdfast/ledger"
 	"holdfast/vault/deletion/requests"
@@ -57,17 +58,11 @@ func (s *Server) showDocket(w http.ResponseWriter, r *http.Request, g guarded) {
 	g.docket.renewFor(r)
 	k := s.docketOf(g)
 	d, acts := k.Value, kind("act", g.Vault)
-	view := docketView{Verdict: k.verdict(g.Name), Trouble: slices.Clone(d.Doubts), Outcome: s.latest(acts)}
+	view := docketView{Verdict: k.verdict(g), Trouble: slices.Clone(d.Doubts), Outcome: s.latest(acts)}
 	for _, err := range []error{k.Err, d.KeyErr} {
 		if err != nil {
 			view.Trouble = append(view.Trouble, causeOf(err))
 		}
-	}
-	if k.Current && d.Serves && d.Mail.Writing() == 0 {
-		view.Verdict.Also = append(view.Verdict.Also, concern{Tone: watch, Text: say("mail_untold"), Next: say("mail_untold_next"), URL: g.url + "/mail"})
-	}
-	if k.Current && d.Margin.Level != "" {
-		view.Verdict.Also = append(view.Verdict.Also, guardiansMarginRow(d.Margin))
 	}
 	view.Cards = pageOf(r, "requests", requestRows, slices.Concat(d.Open, d.Trash), func(m overview.Matter) card {
 		c := cardOf(g.Name, m, k.Current)
@@ -92,7 +87,7 @@ func (s *Server) showDocket(w http.ResponseWriter, r *http.Request, g guarded) {
 
 // cardOf offers an approval only on current facts. A veto or an undo destroys nothing, and is always offered.
 func cardOf(vault string, m overview.Matter, current bool) card {
-	c := card{meaning: meaningOf(vault, m), ID: m.ID, Mark: mark{bad, say("state_" + string(m.State))}, Approved: m.Approved, Next: whatFollows(m.Kind, m.Next)}
+	c := card{meaning: meaningOf(vault, m), ID: m.ID, Mark: mark{bad, say("state_" + string(m.State))}, Approved: m.Approved, Next: whatFollows(m, m.Next)}
 	if !m.State.Open() {
 		c.Mark, c.Next = mark{watch, say("stage_trash")}, []phrase{say("follows_erased")}
 		if !isRequested(m) {
@@ -108,7 +103,8 @@ func cardOf(vault string, m overview.Matter, current bool) card {
 	if m.Overridable {
 		veto.Effects = []phrase{say("veto_overridable")}
 	}
-	if c.Choices = []choice{veto}; current && !m.Approved {
+	c.Choices = []choice{veto}
+	if current && !m.Approved {
 		c.Choices = append(c.Choices, choice{overview.Approve, say("approve"), say("approve_confirm"), afterApproval(m), m.Next.Missing > 1})
 	}
 	return c
@@ -118,41 +114,46 @@ func cardOf(vault string, m overview.Matter, current bool) card {
 func afterApproval(m overview.Matter) []phrase {
 	switch n := m.Next; {
 	case n.Step != requests.StepApprovals:
-		return whatFollows(m.Kind, n)
+		return whatFollows(m, n)
 	case n.Missing > 1:
-		return append([]phrase{say("approve_not_last", "n", n.Missing-1)}, afterApprovals(m.Kind, n)...)
+		return append([]phrase{say("approve_not_last", "n", n.Missing-1)}, afterApprovals(m, n)...)
 	default:
-		return append([]phrase{say("approve_last")}, afterApprovals(m.Kind, n)...)
+		return append([]phrase{say("approve_last")}, afterApprovals(m, n)...)
 	}
 }
 
 // whatFollows says what an open request waits for, and what comes after that.
-func whatFollows(k ledger.RequestKind, n requests.Next) []phrase {
+func whatFollows(m overview.Matter, n requests.Next) []phrase {
 	switch {
 	case n.Step == requests.StepApprovals:
-		return append([]phrase{say("follows_approvals", "n", n.Missing, "names", n.Undecided)}, afterApprovals(k, n)...)
+		return append([]phrase{say("follows_approvals", "n", n.Missing, "names", n.Undecided)}, afterApprovals(m, n)...)
 	case n.Step == requests.StepCooling && !n.Soonest.IsZero():
-		return []phrase{say("follows_cooling", "time", n.Soonest), afterwards(k, n)}
+		earliest := slices.MaxFunc([]time.Time{n.Soonest, m.RetainedUntil}, time.Time.Compare)
+		return []phrase{say("follows_cooling", "time", earliest), afterwards(m, n)}
 	case n.Step == requests.StepRetention:
-		return []phrase{say("follows_retention"), afterwards(k, n)}
+		return []phrase{say("follows_retention"), afterwards(m, n)}
 	case n.Step == requests.StepRun:
-		return []phrase{say("follows_run"), afterwards(k, n)}
+		return []phrase{say("follows_run"), afterwards(m, n)}
 	case n.Step == requests.StepMembers || n.Step == requests.StepCooling:
-		return append([]phrase{say("follows_members")}, afterApprovals(k, n)...)
+		return append([]phrase{say("follows_members")}, afterApprovals(m, n)...)
 	}
 	return nil
 }
 
-func afterApprovals(k ledger.RequestKind, n requests.Next) []phrase {
+func afterApprovals(m overview.Matter, n requests.Next) []phrase {
+	wait := say("follows_wait", "span", exactly(n.Cooling))
 	if n.Cooling == 0 {
-		return []phrase{say("follows_at_once"), afterwards(k, n)}
+		wait = say("follows_at_once")
 	}
-	return []phrase{say("follows_wait", "span", exactly(n.Cooling)), afterwards(k, n)}
+	if !m.RetainedUntil.IsZero() {
+		wait = wait.followedBy(say("follows_retained", "time", m.RetainedUntil))
+	}
+	return []phrase{wait, afterwards(m, n)}
 }
 
-func afterwards(k ledger.RequestKind, n requests.Next) phrase {
+func afterwards(m overview.Matter, n requests.Next) phrase {
 	switch {
-	case k == ledger.RequestCharter:
+	case m.Kind == ledger.RequestCharter:
 		return say("follows_rules")
 	case n.Trash == 0:
 		return say("follows_final")
@@ -166,7 +167,7 @@ func (s *Server) decide(w http.ResponseWriter, r *http.Request, g guarded) {
 	all := slices.Concat(k.Value.Open, k.Value.Trash)
 	at := slices.IndexFunc(all, func(m overview.Matter) bool { return m.ID == id })
 	if at < 0 || !slices.ContainsFunc(cardOf(g.Name, all[at], k.Current).Choices, func(c choice) bool { return c.Act == act }) {
-		s.act(w, r, taskKey{kind: kind("act", g.Vault)}, phrase{}, func(context.Context, *task) (concern, error) { return refusal(say("act_outdated")) })
+		s.act(w, r, taskKey{kind: kind("act", g.Vault)}, phrase{}, func(context.Context, *task) (concern, error) { return refusal(say("act_outdated")), nil })
 		return
 	}
 	expectsAnother := r.PostFormValue("not_last") != ""
@@ -178,7 +179,7 @@ func (s *Server) decide(w http.ResponseWriter, r *http.Request, g guarded) {
 				return concern{}, err
 			}
 			if slices.ContainsFunc(now.Open, func(m overview.Matter) bool { return m.ID == id && m.Next.Missing <= 1 }) {
-				return refusal(say("approve_became_last"))
+				return refusal(say("approve_became_last")), nil
 			}
 		}
 		done, err := g.Do(ctx, act, id)
@@ -190,11 +191,11 @@ func (s *Server) decide(w http.ResponseWriter, r *http.Request, g guarded) {
 }
 
 func actedOf(act overview.Act, m overview.Matter, done overview.Acted) concern {
-	c := concern{Tone: good, Text: say("undo_done"), Next: say("undo_done_next")}
+	c := concern{Tone: sound, Text: say("undo_done"), Next: say("undo_done_next")}
 	switch act {
 	case overview.Approve:
 		c.Text, c.Next = say("approve_done"), phrase{}
-		if next := whatFollows(m.Kind, done.Next); len(next) > 0 {
+		if next := whatFollows(m, done.Next); len(next) > 0 {
 			c.Next = next[0]
 		}
 	case overview.Veto:

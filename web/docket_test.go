@@ -119,7 +119,7 @@ func TestARequestInPlainWords(t *testing.T) {
 			"None would remain of the machine office.", "What these contain is unknown", "(as the machine claims)", "at least 900 B", "size unknown", "No operator has shown 1",
 			"1 that may be incomplete", "1 that other requests would delete", "other deletions may be hidden", "could not be checked whether they are complete",
 			"60 hours2 days", "Anna (removed)", "Chen (removed)", "Chen (same name, but possibly another", "Dora (new)", "2 of its operators report as lost", "your veto only delays it",
-			"None remains.", "undone before 2 Dec 2026",
+			"None remains.", "Vetoed by Anna", "undone before 2 Dec 2026",
 		},
 	} {
 		m := guarding(t, f).serve()
@@ -162,7 +162,7 @@ func TestQuietOnlyIfThatIsKnown(t *testing.T) {
 		{knownDocket{answer[overview.Docket]{Value: quiet().d, Have: true, Err: errDead}, false}, watch},
 		{knownDocket{answer[overview.Docket]{Value: doubtful, Have: true}, true}, watch},
 	} {
-		if v := c.k.verdict("Shop"); v.Tone != c.want || v.Mark.Tone != c.want {
+		if v := c.k.verdict(guarded{}); v.Tone != c.want || v.Mark.Tone != c.want {
 			t.Errorf("%+v is %s", c.k, v.Tone)
 		}
 	}
@@ -242,10 +242,33 @@ func TestCommitsAreCountedApart(t *testing.T) {
 	}
 }
 
-func TestAGuardianIsToldOfAMoveOnlyForLostNodes(t *testing.T) {
-	if row := guardiansMarginRow(margin.Report{Level: margin.Critical, Mend: margin.Move}); row.Next.Key != "margin_bring_back" {
-		t.Errorf("next: %v", row.Next)
+func TestAGuardiansPageBeginsWithTheVault(t *testing.T) {
+	stopped := margin.Margin{DataGoneAfter: 1}
+	for _, c := range []struct {
+		margin     margin.Report
+		tone, step string
+	}{
+		{margin.Report{Margin: margin.Margin{BackupsStopAfter: 2, DataGoneAfter: 3}, Level: margin.Whole}, "good", "Shop can make backups"},
+		{margin.Report{Margin: stopped, Level: margin.Whole, Mend: margin.Await}, "bad", "started again."},
+		{margin.Report{Margin: stopped, Level: margin.Critical, Mend: margin.Move}, "bad", "Only if they are gone for good"},
+	} {
+		f := quiet()
+		f.d.Margin = c.margin
+		text := readable(guarding(t, f).serve().until("guard/Shop/", "hero "+c.tone))
+		before, _, _ := strings.Cut(text, "Nothing waits")
+		if !strings.Contains(before, c.step) || strings.Contains(before, "have stopped") != (c.tone == "bad") {
+			t.Errorf("%+v: %s", c.margin, text)
+		}
 	}
+}
+
+func TestAGuardiansDateCountsTheRetention(t *testing.T) {
+	asked := deleteAll()
+	asked.RetainedUntil = noon.Add(40 * day)
+	m := guarding(t, quiet(asked)).serve()
+	m.until("guard/Shop/", "cannot be deleted before <bdi>6 Jan 2027")
+	m.ask("POST", m.url+"guard/Shop/", url.Values{"act": {"approve"}, "request": {asked.ID}})
+	m.until("guard/Shop/", "can be carried out from <bdi>6 Jan 2027")
 }
 
 func TestAVetoDoesNotStandAboveAnotherRequest(t *testing.T) {

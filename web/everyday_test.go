@@ -35,7 +35,7 @@ func TestTheTickNeedsDataThatSurvivesThisMachine(t *testing.T) {
 		f := healthy().facts
 		f.Places, f.OnlyHere.Kit = &c.places, c.places.NeedsKitCopy
 		got := m.verdictOf(m.vault("shop"), knowledge{Facts: f, Have: true, Current: true})
-		if (got.Tone == good) != c.isGreen || got.Mark.Tone != got.Tone || got.Tone.isAlarm() {
+		if (got.Tone == good) != c.isGreen || got.Mark.Tone != got.Tone || got.Tone.IsAlarm() {
 			t.Errorf("%s: %s, with the mark %s", name, got.Tone, got.Mark.Tone)
 		}
 	}
@@ -124,21 +124,8 @@ func TestTheOverviewHasAllNews(t *testing.T) {
 	m.until("vault/shop/?news=10", "&lt;i&gt;the end")
 }
 
-func TestErrorsOfLibrariesAreReworded(t *testing.T) {
-	for raw, want := range map[string]string{
-		`list: Get "https://s3.example.com/b?token=1": dial tcp 192.0.2.1:443: connect: connection refused`: "list: s3.example.com: no program answers there",
-		`copy: dial tcp: lookup ben.example on 127.0.0.53:53: no such host`:                                 "copy: the name ben.example cannot be found",
-		`read tcp 127.0.0.1:5->127.0.0.1:4820: read: connection reset by peer`:                              "127.0.0.1:4820: the connection was cut",
-		"dial 1a2b: unreachable (failed to dial: all dials failed\n  * [/ip4/127.0.0.1/tcp/1] refused)":     "dial 1a2b: unreachable",
-		`back up: lstat /srv/shop: no such file or directory`:                                               "back up: /srv/shop: it does not exist",
-		`disk full: write /mnt/a: no space left on device`:                                                  "/mnt/a: the disk is full",
-		"too few answer\n  ben: i/o timeout":                                                                "too few answer; ben: no answer came in time",
-		`/h/holdfast.toml: toml: line 7 (last key "jobs"): expected '.' or ']'`:                             "/h/holdfast.toml has a mistake in line 7",
-		`ask: context deadline exceeded`:                                                                    "ask: no answer came in time",
-		`cannot read /srv/a: the file cannot be read: it is damaged`:                                        "cannot read /srv/a: the file cannot be read: it is damaged",
-	} {
-		if got := plainly(raw); got != want || plainly(got) != got {
-			t.Errorf("%q becomes %q", raw, got)
-		}
-	}
+func TestForeignTextIsShownUnchanged(t *testing.T) {
+	const path = "/srv/EOF/permission denied: exit status 1"
+	m := acting(t, prints(`{"message_type":"error","path":"`+path+`","error":{"message":"input/output error"}}`))
+	m.step("vault/shop/do/offsite-run?run=1", nil, path+": input/output error")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"holdfast/app/invite"
+	"holdfast/internal/errkind"
 	"holdfast/ledger"
 	"holdfast/p2p/denial"
 	"holdfast/p2p/mailrpc"
@@ -53,5 +54,25 @@ func explain(err error) phrase {
 	if denial.Silence(err) && !denial.In(err) {
 		return say("error_network")
 	}
+	if kind := errkind.Of(err); kind != errkind.None {
+		return say("do_failed").followedBy(sayKindOfError(kind))
+	}
 	return say("error_other")
+}
+
+// sayKindOfError has the sentence of the exit code that a command would end with.
+func sayKindOfError(kind errkind.Kind) phrase {
+	return sayKind("exit", map[errkind.Kind]string{
+		errkind.NoVault: "no_vault", errkind.Busy: "busy", errkind.NoRight: "no_right", errkind.Full: "full", errkind.Network: "network",
+		errkind.OutOfReach: "data_out_of_reach", errkind.Lost: "data_lost", errkind.Integrity: "integrity", errkind.Invalid: "usage",
+		errkind.WrongPhrase: "wrong_phrase", errkind.Forbidden: "retention", errkind.Clock: "clock",
+	}[kind])
+}
+
+// causeOf is the text of an error, for the technical details; empty for nil.
+func causeOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return foreign(err.Error())
 }

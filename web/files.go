@@ -83,39 +83,10 @@ func (s *Server) download(w http.ResponseWriter, r *http.Request, v *vaultState)
 	if !ok {
 		return
 	}
-	sent := &downloadWriter{ResponseWriter: w}
-	browse.Send(sent, r, t, e)
-	if sent.hasFailed {
-		w.Header().Del("Content-Disposition")
-		cause, _, _ := strings.Cut(sent.failure, "\n")
-		s.refuseUnread(w, r, v, errors.New(cause))
+	if err := browse.Send(w, r, t, e); err != nil {
+		s.refuseUnread(w, r, v, err)
 	}
 }
-
-// downloadWriter holds back the plain text with which a download fails before its first byte.
-type downloadWriter struct {
-	http.ResponseWriter
-	hasFailed bool
-	failure   string
-}
-
-func (d *downloadWriter) WriteHeader(status int) {
-	d.hasFailed = status == http.StatusBadGateway
-	if !d.hasFailed {
-		d.ResponseWriter.WriteHeader(status)
-	}
-}
-
-func (d *downloadWriter) Write(p []byte) (int, error) {
-	if d.hasFailed {
-		d.failure += string(p)
-		return len(p), nil
-	}
-	return d.ResponseWriter.Write(p)
-}
-
-// Unwrap is for http.ResponseController.
-func (d *downloadWriter) Unwrap() http.ResponseWriter { return d.ResponseWriter }
 
 func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *vaultState) {
 	t, dir, ok := s.entryOf(w, r, v)

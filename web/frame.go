@@ -19,11 +19,13 @@ const (
 	liveQuick = 700 * time.Millisecond
 )
 
-// tone is the colour of a state. Words say the state too.
+// tone is the colour of a state. Words say the state too. Green is none of these: only judge gives it.
 type tone string
 
 const (
-	good  tone = "good"
+	// sound says that one screen or action has found nothing wrong. It is drawn in grey.
+	sound tone = "sound"
+
 	watch tone = "watch"
 	bad   tone = "bad"
 	still tone = "still"
@@ -31,8 +33,8 @@ const (
 	partly tone = "partly"
 )
 
-// isAlarm reports whether the state needs a person.
-func (t tone) isAlarm() bool { return t == watch || t == bad }
+// IsAlarm reports whether the state needs a person.
+func (t tone) IsAlarm() bool { return t == watch || t == bad }
 
 // mark is a state in a word or two.
 type mark struct {
@@ -86,7 +88,7 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, p page) {
 		f.Languages = append(f.Languages, s.voices[tag].File)
 	}
 	if p.Live == 0 {
-		f.dropGoodMarks()
+		f.dropCalmMarks()
 	}
 	var b bytes.Buffer
 	if err := v.pages[p.Template].ExecuteTemplate(&b, "layout", f); err != nil {
@@ -98,11 +100,11 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, p page) {
 	_, _ = w.Write(visible.Page(b.Bytes()))
 }
 
-// dropGoodMarks is for a page that is not kept up to date: it would still call a vault safe a week later.
-func (f frame) dropGoodMarks() {
+// dropCalmMarks is for a page that is not kept up to date: it would still call a vault safe or empty a week later.
+func (f frame) dropCalmMarks() {
 	for _, group := range f.Side {
 		for i, l := range group.Links {
-			if l.Mark.Tone == good {
+			if !l.Mark.Tone.IsAlarm() {
 				group.Links[i].Mark = mark{}
 			}
 		}
@@ -126,7 +128,7 @@ func (s *Server) sideBar(place string) (groups []linkGroup) {
 	if wards, damaged := s.wards(); len(wards) > 0 || damaged != nil || len(s.people().Pending()) > 0 {
 		guarding := linkGroup{Title: say("side_guarded")}
 		for _, g := range wards {
-			guarding.Links = append(guarding.Links, link{g.url + "/", say("as_is", "text", g.Name), g.url == place, s.docketOf(g).verdict(g.Name).Mark})
+			guarding.Links = append(guarding.Links, link{g.url + "/", say("as_is", "text", g.Name), g.url == place, s.docketOf(g).verdict(g).Mark})
 		}
 		var state mark
 		if damaged != nil {

@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"holdfast/app/invite"
-	"holdfast/health/situation"
 	"holdfast/internal/ident"
 	"holdfast/p2p/network/invitation"
 	"holdfast/vault/guardian"
-	"holdfast/vault/holders"
 	"holdfast/vault/visit"
 	"holdfast/web/overview"
 )
@@ -92,52 +90,6 @@ func (s *Server) docketOf(g guarded) knownDocket {
 	return knownDocket{a, a.Have && a.Err == nil && age >= 0 && age < currentFor}
 }
 
-// verdict says that nothing waits only if that is known now.
-func (k knownDocket) verdict(vault string) (v verdictView) {
-	d, evictions := k.Value, evictionRows(k.Value.Evictions)
-	switch {
-	case k.Err != nil:
-		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_unreachable", "vault", vault), Next: nextForUnchecked(situation.Store{}, k.Err)}, mark{watch, say("mark_unknown")}
-	case !k.Current:
-		v.concern, v.Mark = concern{Tone: still, Text: say("guard_checking")}, mark{still, say("mark_checking")}
-	case len(d.Open) > 0:
-		v.concern, v.Mark = concern{Tone: bad, Text: say("guard_waits", "n", len(d.Open)), Next: say("guard_advice")}, mark{bad, say("mark_waits", "n", len(d.Open))}
-	case slices.ContainsFunc(d.Trash, isRequested):
-		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_trash"), Next: say("guard_trash_advice")}, mark{watch, say("mark_attention")}
-	case len(evictions) > 0:
-		v.concern, v.Mark, evictions = evictions[0], mark{evictions[0].Tone, say("mark_attention")}, evictions[1:]
-	case len(d.Doubts) > 0:
-		v.concern, v.Mark = concern{Tone: watch, Text: say("guard_doubt"), Next: say("next_unseen")}, mark{watch, say("mark_unknown")}
-	default:
-		v.concern, v.Mark = concern{Tone: good, Text: say("guard_quiet"), Next: say("guard_role", "vault", vault, "need", d.Threshold, "names", d.Guardians)}, mark{good, say("mark_quiet")}
-	}
-	if !k.Current {
-		return v
-	}
-	v.Also = append(v.Also, evictions...)
-	if len(d.Doubts) > 0 && v.Text.Key != "guard_doubt" {
-		v.Also = append(v.Also, concern{Tone: watch, Text: say("guard_doubt")})
-	}
-	switch {
-	case d.KeyErr != nil:
-		v.Also = append(v.Also, concern{Tone: bad, Text: say("guard_no_key")})
-	case !d.Serves:
-		v.Also = append(v.Also, concern{Tone: watch, Text: say("guard_not_serving")})
-	}
-	return v
-}
-
-func evictionRows(ends []holders.End) (rows []concern) {
-	for _, e := range ends {
-		row := concern{Tone: watch, Text: say("guard_eviction", "name", e.Name, "date", dayOf(e.At)), Next: say("guard_eviction_advice")}
-		if e.Over {
-			row = concern{Tone: bad, Text: say("guard_evicted", "name", e.Name), Next: say("guard_evicted_advice")}
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
 // wardPage is a page under one of a guarded vault's tabs.
 func (s *Server) wardPage(g guarded, k knownDocket, tab string, body any) page {
 	p := page{Template: tab, Title: say("guard_title", "vault", g.Name), Body: body, Place: g.url, Live: 2 * liveQuick}
@@ -183,7 +135,7 @@ func (s *Server) showGuardian(w http.ResponseWriter, r *http.Request) {
 		g.docket.renewFor(r)
 		k := s.docketOf(g)
 		looks = append(looks, k.answer)
-		view.Vaults = append(view.Vaults, wardRow{g.Name, g.url + "/", k.verdict(g.Name)})
+		view.Vaults = append(view.Vaults, wardRow{g.Name, g.url + "/", k.verdict(g)})
 	}
 	title := say("side_guarded")
 	if len(all) == 0 {

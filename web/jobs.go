@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
-	"regexp"
 	"slices"
 	"time"
 
@@ -51,12 +50,9 @@ func (s *Server) loadJobs() (jobs.Config, error) {
 	return config, err
 }
 
-// faultyLine finds a line's number in the text of an error, since jobs.Load keeps only the redacted text.
-var faultyLine = regexp.MustCompile(`: line (\d+)\b`)
-
 func (s *Server) sayJobsUnread(err error) phrase {
-	if found := faultyLine.FindStringSubmatch(err.Error()); found != nil {
-		return say("jobs_unread_line", "file", s.cfg.JobsFile, "line", found[1])
+	if mistake, ok := errors.AsType[jobs.FileError](err); ok && mistake.Line > 0 {
+		return say("jobs_unread_line", "file", s.cfg.JobsFile, "line", mistake.Line)
 	}
 	return say("jobs_unread", "file", s.cfg.JobsFile)
 }
@@ -93,7 +89,7 @@ func (s *Server) jobViewOf(j jobs.State) jobView {
 		view.Task = nil
 	}
 	if view.Task != nil { // each job on that page shows its own failure
-		view.Task.Raised = slices.DeleteFunc(view.Task.Raised, func(c concern) bool { return c.Text.Key == "concern_job_failed" })
+		view.Task.Result.Also = slices.DeleteFunc(view.Task.Result.Also, func(c concern) bool { return c.Text.Key == "concern_job_failed" })
 	}
 	view.Open = j.Open || view.Task != nil && view.Task.Running
 	switch {
@@ -101,10 +97,10 @@ func (s *Server) jobViewOf(j jobs.State) jobView {
 		view.Mark.Tone = bad
 	case view.Open:
 		view.Mark.Word = say("job_running")
-	case view.Task != nil && view.Task.Result.Tone != good:
+	case view.Task != nil:
 		view.Mark.Tone = view.Task.Result.Tone
 	case j.Result() == jobs.OK:
-		view.Mark.Tone = good
+		view.Mark.Tone = sound
 	}
 	if !j.Schedule.IsZero() {
 		view.Next = j.Due()
@@ -146,5 +142,5 @@ func (s *Server) runJob(ctx context.Context, t *task, j jobView) concern {
 	if heard, err := s.converse(t, "", "run", "--config="+cmp.Or(j.File, s.cfg.JobsFile), "--", j.Name); err != nil {
 		return failed(t, heard, say("job_run_failed"), err)
 	}
-	return concern{Tone: good, Text: say("job_run_done")}
+	return concern{Tone: sound, Text: say("job_run_done")}
 }

@@ -34,27 +34,24 @@ func (s *Server) keptView(wait time.Duration) keptView {
 	survey := func(context.Context) (friend.Survey, error) { return s.keeper().Survey() }
 	a := s.kept.ask(s, question[friend.Survey]{every: keptEvery, work: survey}, wait).current()
 	view := keptView{Offer: []link{s.button("keep-copy")}, age: a.age(s.root()+"/kept", s.now())}
+	o := outcome{claim: concern{Tone: sound, Text: say("kept_well"), Next: say("kept_well_next")}}
 	switch {
 	case a.Err != nil:
-		view.concern, view.Mark, view.Cause = concern{Tone: bad, Text: say("kept_unread")}, mark{bad, say("mark_unknown")}, causeOf(a.Err)
-		return view
+		o.claim, o.word = concern{Tone: bad, Text: say("kept_unread")}, say("mark_unknown")
 	case !a.isCurrent(s.now()):
-		view.concern = concern{Tone: still, Text: say("checking")}
-		return view
+		o.claim, o.isUnconfirmed = concern{Tone: still, Text: say("checking")}, true
 	case len(a.Value.Holdings) == 0:
-		view.concern = concern{Tone: still, Text: say("kept_none")}
-		return view
-	}
-	view.concern = concern{Tone: good, Text: say("kept_well"), Next: say("kept_well_next")}
-	for _, c := range a.Value.Concerns() { // the worst comes first
-		view.Also = append(view.Also, rowOf(nil, c))
-		if c.NeedsPerson() && view.Tone == good {
-			view.concern, view.Mark = concern{Tone: toneOf(c), Text: say("kept_attention")}, mark{toneOf(c), say("mark_attention")}
+		o.claim = concern{Tone: still, Text: say("kept_none")}
+	default:
+		for _, c := range a.Value.Concerns() { // the worst comes first
+			o.present = append(o.present, rowOf(nil, c))
+		}
+		for _, h := range a.Value.Holdings {
+			view.Copies = append(view.Copies, keptCopy{h, webpage.Part(h.Counted(), h.Offer), []link{s.button("keep-line", "name", h.Label())}})
 		}
 	}
-	for _, h := range a.Value.Holdings {
-		view.Copies = append(view.Copies, keptCopy{h, webpage.Part(h.Counted(), h.Offer), []link{s.button("keep-line", "name", h.Label())}})
-	}
+	view.verdictView = judge(o)
+	view.Cause = causeOf(a.Err)
 	return view
 }
 

@@ -76,7 +76,7 @@ func TestWarningsStandBelowTheSentenceOfTheirKind(t *testing.T) {
 	const page = "vault/shop/do/offsite-run?run=1"
 	m.step(page, url.Values{}, "it is new")
 	body := unfolded(m.until(page, "it is new", "Accept-Language", "zh"))
-	for _, text := range []string{"部分文件无法读取", "/shop/0: this user", "本机的时钟不对", "it is 2 hours ahead", "请留意以下内容"} {
+	for _, text := range []string{"部分文件无法读取", "/shop/0: permission denied", "本机的时钟不对", "it is 2 hours ahead", "请留意以下内容"} {
 		if got := strings.Count(body, text); got != 1 {
 			t.Errorf("%q stands %d times", text, got)
 		}

@@ -3,6 +3,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,9 @@ import (
 
 const day = 24 * time.Hour
 
+// good is the tone that only judge gives.
+const good tone = "good"
+
 var (
 	noon    = time.Date(2026, 11, 27, 12, 30, 0, 0, time.Local)
 	errDead = errors.New("no member answers")
@@ -49,6 +53,7 @@ type fake struct {
 	hang     atomic.Bool // Gather waits until the server ends
 	dead     atomic.Bool
 	restores atomic.Int64
+	changed  atomic.Pointer[overview.Facts] // if set, it takes the place of facts
 
 	m *machine
 }
@@ -68,7 +73,7 @@ func (f *fake) Gather(ctx context.Context) (overview.Facts, error) {
 	if f.dead.Load() {
 		return overview.Facts{}, errDead
 	}
-	facts := f.facts
+	facts := *cmp.Or(f.changed.Load(), &f.facts)
 	facts.At = f.m.now()
 	return facts, nil
 }
@@ -246,7 +251,7 @@ func alarmed() *fake {
 	f.facts.Verdict, f.facts.Withstands, f.facts.Next = status.VerdictReduced, 2, status.Step{Kind: status.StepWait}
 	f.facts.Operators[3].Silent, f.facts.Sources[1].Overdue, f.facts.Sources[1].Last = true, true, noon.Add(-5*day)
 	f.facts.Requests = append([]overview.Request{
-		{ID: "ea8ef63200", By: "office", Reason: "old test backups", Kind: ledger.RequestRelease, State: ledger.StateRequested, Attention: true, Snapshots: 412, Asked: noon.Add(-time.Hour), Approvals: []string{"Chen"}},
+		{ID: "ea8ef63200", By: "office", Reason: "old test backups", Kind: ledger.RequestRelease, State: ledger.StateRequested, Attention: true, OwnerVetoes: true, Snapshots: 412, Asked: noon.Add(-time.Hour), Approvals: []string{"Chen"}},
 		{ID: "77aa01bc00", Kind: ledger.RequestRelease, State: ledger.StateCertified, Snapshots: 1, InTrash: true, Approvals: []string{"Anna", "Chen"}, Asked: noon.Add(-10 * day), Cooled: noon.Add(-2 * day), UndoUntil: noon.Add(12 * day)},
 	}, f.facts.Requests...)
 	f.facts.Relayed, f.facts.Relays = []string{"clinic"}, []string{"bakery"}

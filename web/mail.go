@@ -12,7 +12,7 @@ import (
 
 type mailView struct {
 	Docket    knownDocket
-	Verdict   concern
+	Verdict   verdictView
 	Address   string
 	Operators []mailRow
 	Codes     bool // some are on their way
@@ -28,16 +28,18 @@ func (s *Server) showMail(w http.ResponseWriter, r *http.Request, g guarded) {
 	k := s.docketOf(g)
 	m := k.Value.Mail
 	view := mailView{Docket: k, Address: m.Address.To, Codes: len(m.Names(mailrpc.StateCode)) > 0, Outcome: s.latest(kind("mail", g.Vault))}
+	var told concern
 	switch confirmed := len(m.Names(mailrpc.StateOn)); {
 	case view.Address == "":
-		view.Verdict = concern{Tone: watch, Text: say("mail_untold"), Next: say("mail_about")}
+		told = concern{Tone: watch, Text: say("mail_untold"), Next: say("mail_about")}
 	case confirmed > 0:
-		view.Verdict = concern{Tone: good, Text: say("mail_told", "n", confirmed, "address", view.Address), Next: say("mail_told_next")}
+		told = concern{Tone: sound, Text: say("mail_told", "n", confirmed, "address", view.Address), Next: say("mail_told_next")}
 	case view.Codes:
-		view.Verdict = concern{Tone: watch, Text: say("mail_unconfirmed", "address", view.Address), Next: say("mail_unconfirmed_next")}
+		told = concern{Tone: watch, Text: say("mail_unconfirmed", "address", view.Address), Next: say("mail_unconfirmed_next")}
 	default:
-		view.Verdict = concern{Tone: bad, Text: say("mail_no_sender"), Next: say("mail_no_sender_next")}
+		told = concern{Tone: bad, Text: say("mail_no_sender"), Next: say("mail_no_sender_next")}
 	}
+	view.Verdict = judge(outcome{claim: told}.beside(k.verdict(g)))
 	for _, one := range m.Members {
 		view.Operators = append(view.Operators, mailRow{one.Name, mailMark(one)})
 	}
@@ -48,7 +50,7 @@ func (s *Server) showMail(w http.ResponseWriter, r *http.Request, g guarded) {
 func mailMark(m visit.MemberMail) mark {
 	switch m.State {
 	case mailrpc.StateOn:
-		return mark{good, say("mail_on")}
+		return mark{sound, say("mail_on")}
 	case mailrpc.StateCode:
 		return mark{watch, say("mail_code_sent")}
 	case mailrpc.StateLimited:
@@ -81,7 +83,7 @@ func (s *Server) confirmMail(w http.ResponseWriter, r *http.Request, g guarded) 
 		}
 		state, err := g.Mail(ctx, order)
 		if err == nil && !order.Again && len(state.Accepted) == 0 {
-			return refusal(say("error_code"))
+			return refusal(say("error_code")), nil
 		}
 		return concern{}, err
 	})

@@ -28,17 +28,3 @@ func marginRow(f overview.Facts, c overview.Concern) concern {
 	}
 	return row
 }
-
-func guardiansMarginRow(r margin.Report) concern {
-	if !r.Level.NeedsPerson() {
-		return concern{Tone: still, Text: marginText(r)}
-	}
-	row := concern{Tone: watch, Text: say("margin_low", "numbers", marginText(r)), Next: say("margin_tell_owner", "command", wholeText(r.Mend.Command().String()))}
-	if r.LacksQuorum() {
-		row.Next = say("margin_bring_back", "command", wholeText(r.Mend.Command().String()))
-	}
-	if r.Level == margin.Critical {
-		row.Tone = bad
-	}
-	return row
-}

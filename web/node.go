@@ -6,12 +6,14 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/internal/webpage"
 	"holdfast/node"
 	"holdfast/node/backupwatch"
 	"holdfast/node/netstatus"
+	"holdfast/p2p/network/census"
 )
 
 const (
@@ -34,43 +36,80 @@ func (s *Server) hasNode() bool {
 	return s.cfg.NodeDir != "" && err == nil
 }
 
+// nodeView begins with the verdict of network status, unless the node itself does not answer.
 func (s *Server) nodeView(wait time.Duration) nodeView {
-	a := s.node.ask(s, question[node.Status]{every: nodeEvery, work: func(ctx context.Context) (node.Status, error) {
+	own := s.node.ask(s, question[node.Status]{every: nodeEvery, work: func(ctx context.Context) (node.Status, error) {
 		ctx, cancel := context.WithTimeout(ctx, nodeLimit)
 		defer cancel()
 		return s.askNode(ctx, s.cfg.NodeDir)
 	}}, wait)
-	view := nodeView{age: a.age(s.root()+"/node", s.now())}
-	switch {
-	case a.Err != nil:
-		view.concern, view.Mark, view.Cause = concern{Tone: bad, Text: say("node_down"), Next: say("next_node")}, mark{bad, say("mark_stopped")}, causeOf(a.Err)
-		return view
-	case !a.isCurrent(s.now()):
-		view.concern, view.Mark = concern{Tone: still, Text: say("node_asking")}, mark{still, say("mark_checking")}
-		return view
+	others := s.participants(wait)
+	view := nodeView{Network: others.Value, age: own.age(s.root()+"/node", s.now())}
+	if others.Err != nil {
+		view.Network = participantsView{}
+	} else if others.Have && others.At.Before(own.At) {
+		view.age = others.age(s.root()+"/node", s.now())
 	}
-	view.Status, view.Used = &a.Value, webpage.Part(a.Value.Used, a.Value.Capacity)
-	view.Backups = participantVaults(a.Value.Backups)
-	view.concern, view.Mark = concern{Tone: good, Text: say("node_well", "n", len(a.Value.Vaults)), Next: say("next_none")}, mark{good, say("mark_running")}
-	for _, alert := range a.Value.Alerts {
-		if a.Value.Drain != nil && a.Value.State == node.StateDraining && alert.Category == "state" {
+
+	isAsking := others.Err == nil && !others.isCurrent(s.now())
+	asking := concern{Tone: still, Text: say("node_asking")}
+	o := outcome{claim: asking, isUnconfirmed: true}
+	switch {
+	case own.Err != nil:
+		o = outcome{claim: concern{Tone: bad, Text: say("node_down"), Next: say("next_node")}, word: say("mark_stopped")}
+	case own.isCurrent(s.now()):
+		view.Status, view.Used = &own.Value, webpage.Part(own.Value.Used, own.Value.Capacity)
+		backups := cmp.Or(view.Network.backups, own.Value.Backups)
+		view.Backups = participantVaults(backups)
+		o = networkOutcome(own.Value, view.Network.View.Rows, backups)
+		o.isUnconfirmed = isAsking || own.Outdated || others.Outdated
+		if isAsking {
+			o.claim = asking
+		} else if others.Err != nil {
+			o.present = append(o.present, concern{Tone: watch, Text: say("network_unread"), Next: say("next_node")})
+		}
+		if own.Value.Drain != nil {
+			progress := s.leavingProgress(wait)
+			progress.Drain = *own.Value.Drain
+			top, waits := s.leavingRows(progress)
+			o.claim, o.word, o.present = top, phrase{}, append(o.present, waits...)
+		}
+		o.present = slices.Concat(o.present, alertRows(own.Value), s.admissionRows(view.Network))
+	}
+	view.verdictView = judge(o)
+	view.Cause = causeOf(cmp.Or(own.Err, others.Err))
+	return view
+}
+
+// networkOutcome words the verdict of network status. An open network has no rows.
+func networkOutcome(st node.Status, rows []census.Row, backups *backupwatch.Report) outcome {
+	o := outcome{claim: concern{Tone: sound, Text: say("node_well", "n", len(st.Vaults)), Next: say("next_none")}, word: say("mark_running")}
+	if count := netstatus.HeadcountOf(rows); len(rows) > 0 {
+		o.claim.Text = say("network_reached", "able", count.Reachable(), "n", count.Operators).followedBy(o.claim.Text)
+	}
+	keys := map[backupwatch.FindingKind]string{
+		backupwatch.Unreachable: "network_unreachable", backupwatch.Stopped: "network_stopped", backupwatch.Late: "network_late",
+		backupwatch.Weak: "network_weak", backupwatch.Unjudged: "network_unjudged",
+	}
+	for _, f := range netstatus.Verdict(rows, backups.Findings()) {
+		if f.NeedsPerson {
+			o.present = append(o.present, concern{Tone: watch, Text: say(keys[f.Kind], "names", f.Names), Next: say(keys[f.Kind] + "_next")})
+		}
+	}
+	return o
+}
+
+func alertRows(st node.Status) (rows []concern) {
+	tones := map[node.Severity]tone{node.Info: still, node.Critical: bad}
+	for _, alert := range st.Alerts {
+		if st.Drain != nil && st.State == node.StateDraining && alert.Category == "state" {
 			continue // leavingRows says it, with a button
 		}
-		c := concern{Tone: still, Text: gloss("node_"+alert.Category, plainly(alert.Text)), Next: say("as_is", "text", alert.Hint)}
-		if alert.Severity != node.Info {
-			if c.Tone = watch; alert.Severity == node.Critical {
-				c.Tone = bad
-			}
-			if view.Tone != bad {
-				view.concern, view.Mark = concern{Tone: c.Tone, Text: say("node_attention"), Next: say("next_node")}, mark{c.Tone, say("mark_attention")}
-			}
-		}
-		view.Also = append(view.Also, c)
+		rows = append(rows, concern{
+			Tone: cmp.Or(tones[alert.Severity], watch), Text: gloss("node_"+alert.Category, alert.Text), Next: say("as_is", "text", alert.Hint),
+		})
 	}
-	if len(view.Also) > 0 && view.Tone == good {
-		view.Next = phrase{}
-	}
-	return view
+	return rows
 }
 
 func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
@@ -81,51 +120,13 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 	s.node.renewFor(r)
 	s.network.renewFor(r)
 	view := s.nodeView(patience)
-	view.Network, view.Actions = s.participants(), []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
-	view.addNetwork()
-	view.Also = append(view.Also, s.admissionRows(view.Network)...)
-	if view.Network.Admissions.Following {
-		view.Actions = append(view.Actions, s.button("unadmit"))
-	}
-	if view.Status != nil && view.Status.Backups.HasElsewhere() && view.Network.backups != nil {
-		view.Backups = participantVaults(view.Network.backups)
-	}
-	if view.Status != nil && view.Status.Drain != nil {
-		p := s.leavingProgress()
-		p.Drain = *view.Status.Drain
-		top, waits := s.leavingRows(p)
-		if view.Actions, view.Also = nil, append(waits, view.Also...); view.Tone != bad {
-			view.concern = top
-		} else {
-			view.Also = append([]concern{top}, view.Also...)
+	if view.Status == nil || view.Status.Drain == nil {
+		view.Actions = []link{s.button("host-name"), s.button("address"), s.button("mend"), s.button("leave")}
+		if view.Network.Admissions.Following {
+			view.Actions = append(view.Actions, s.button("unadmit"))
 		}
 	}
 	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: 2 * liveQuick, Age: view.age})
-}
-
-// addNetwork puts the verdict of network status first, unless the node itself does not work.
-func (v *nodeView) addNetwork() {
-	if v.Status == nil {
-		return
-	}
-	var found []concern
-	for _, f := range netstatus.Verdict(v.Network.View.Rows, cmp.Or(v.Network.backups, v.Status.Backups).Findings()) {
-		if f.NeedsPerson {
-			key := networkTexts()[f.Kind]
-			found = append(found, concern{Tone: watch, Text: say(key, "names", f.Names), Next: say(key + "_next")})
-		}
-	}
-	if len(found) > 0 && v.Tone != bad {
-		v.concern, v.Mark, found = found[0], mark{watch, say("mark_attention")}, found[1:]
-	}
-	v.Also = append(found, v.Also...)
-}
-
-func networkTexts() map[backupwatch.FindingKind]string {
-	return map[backupwatch.FindingKind]string{
-		backupwatch.Unreachable: "network_unreachable", backupwatch.Stopped: "network_stopped", backupwatch.Late: "network_late",
-		backupwatch.Weak: "network_weak", backupwatch.Unjudged: "network_unjudged",
-	}
 }
 
 func (s *Server) checkNode(w http.ResponseWriter, r *http.Request) {

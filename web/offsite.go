@@ -2,6 +2,8 @@ package web
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -22,7 +24,7 @@ func copyRows(f overview.Facts) (rows []concern) {
 		}
 		switch c.Cover() {
 		case holdings.Survives:
-			row.Tone, row.Text = good, say("offsite_survives", "address", c.Place(), "time", c.AsOf)
+			row.Tone, row.Text = sound, say("offsite_survives", "address", c.Place(), "time", c.AsOf)
 			if c.Behind {
 				row.Tone, row.Text = partly, say("offsite_behind", "address", c.Place(), "time", c.AsOf)
 			}
@@ -103,13 +105,14 @@ func withFriendsNames(plan remedy.Plan, copies []holdings.Copy) remedy.Plan {
 }
 
 func offsiteForm(*order) form {
+	noLocks := ask(inputCheck, "no-locks", "offsite_no_locks").optional()
+	noLocks.Folded = true
 	return form{Fields: []input{
-		ask(inputText, "address", "offsite_address"),
+		ask(inputText, "address", "offsite_address").forFlag("ADDRESS"),
 		ask(inputText, "name", "offsite_name").optional(),
-		ask(inputText, "access-key", "offsite_access_key").optional(),
+		ask(inputText, "access-key", "offsite_access_key").forFlag("key-file").optional(),
 		ask(inputSecret, "secret-key", "offsite_secret_key").optional(),
-		ask(inputCheck, "no-locks", "offsite_no_locks").optional(),
-		ask(inputCheck, "sure", "offsite_sure"),
+		ask(inputCheck, "sure", "offsite_sure").optional(), noLocks,
 	}}
 }
 
@@ -120,14 +123,23 @@ func addOffsite(_ context.Context, o *order) (report, error) {
 		args = append(args, "--key-file=-")
 		key = string(remote.Credentials{AccessKey: o.get("access-key"), SecretKey: o.get("secret-key")}.Text())
 	}
-	if o.get("no-locks") != "" {
+	address := typedPlace(o.get("address"))
+	info, absent := os.Stat(address)
+	isFile := absent == nil && !info.IsDir() // with a friend's line
+	isDisk := filepath.IsAbs(address) && !isFile
+	if isDisk || o.get("no-locks") != "" {
 		args = append(args, "--no-locks")
+	} else if o.get("sure") == "" {
+		return refuseField("offsite_sure", say("offsite_sure_about"))
 	}
-	heard, err := o.converseIn(o.vaultName(), o.task, key, append(args, "--", typedPlace(o.get("address"))))
+	heard, err := o.converseIn(o.vaultName(), o.task, key, append(args, "--", address))
 	if err != nil {
 		return o.failed(heard, err)
 	}
-	r := report{concern: concern{Tone: good, Text: say("offsite_added"), Next: say("offsite_added_next")}}
+	r := report{concern: concern{Tone: sound, Text: say("offsite_added"), Next: say("offsite_added_next")}}
+	if isDisk {
+		r.Points = []phrase{say("offsite_nearby_next")}
+	}
 	if m := decoded[messages.OffsiteAdded](heard); m != nil {
 		r.Lines = []copyLine{{say("offsite_for_kit"), strings.Join(m.KitLines, "\n")}}
 	}

@@ -21,10 +21,11 @@ func withCopy() overview.Facts {
 func TestOnlyACurrentCopyHasATick(t *testing.T) {
 	m := newMachine(t, []string{"shop"}, healthy())
 	for _, c := range []struct{ isBehind, isCurrent, isGreen bool }{{false, true, true}, {true, true, false}, {false, false, false}} {
-		f := withCopy()
+		f := healthy().facts
+		f.Copies = withCopy().Copies
 		f.Copies[0].Behind = c.isBehind
 		got := m.verdictOf(m.vault("shop"), knowledge{Facts: f, Have: true, Current: c.isCurrent})
-		if isGreen := len(got.panelOf(good).Rows) > 0; isGreen != c.isGreen {
+		if isGreen := len(got.panelOf(good, 0).Rows) > 0; isGreen != c.isGreen {
 			t.Errorf("%+v: %+v", c, got.Also)
 		}
 	}

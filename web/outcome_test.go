@@ -27,7 +27,8 @@ func unfolded(body string) string {
 }
 
 func isGreen(body string) bool {
-	return regexp.MustCompile(`(finding|outcome|concern) good`).MatchString(body)
+	_, main, _ := strings.Cut(body, "<main")
+	return regexp.MustCompile(`class="[^"]*\bgood\b`).MatchString(main)
 }
 
 // Each action keeps its own template, and succeeds whatever its command has said.

@@ -155,7 +155,7 @@ func operatorViews(k knowledge, chosen []string) (all []operatorView) {
 	}
 	for _, o := range k.Operators {
 		view := operatorView{
-			Operator: o, Mark: mark{good, say("operator_ok")}, Chosen: slices.Contains(chosen, o.Key),
+			Operator: o, Mark: mark{sound, say("operator_ok")}, Chosen: slices.Contains(chosen, o.Key),
 			Holds: say("operator_holds", "percent", int(100*o.Shards/max(sum, 1))), Level: drumBottom - 26*float64(o.Shards)/float64(most),
 		}
 		view.drawAsDisk(k.Facts)
@@ -194,7 +194,7 @@ func (s *Server) lossOf(v *vaultState, operators []operatorView) concern {
 	a := v.loss.ask(s, question[overview.Loss]{key, time.Minute, func(ctx context.Context) (overview.Loss, error) { return v.WhatIf(ctx, keys) }}, patience)
 	switch {
 	case a.Err != nil:
-		return concern{Tone: watch, Text: say("loss_failed"), Next: say("as_is", "text", causeIn(s.askStore(v.name), a.Err))}
+		return concern{Tone: watch, Text: say("loss_failed"), Next: nextForUnchecked(s.askStore(v.name), a.Err)}
 	case !a.Have:
 		return concern{Tone: still, Text: say("loss_working")}
 	}
@@ -216,9 +216,9 @@ func lossConcern(l overview.Loss, names []string) concern {
 	case !l.Backups:
 		c.Next = say("loss_no_backups")
 	case l.Fate == health.FateSurvives && l.Places != nil:
-		c.Tone, c.Next = good, say("loss_backups_go_on")
+		c.Tone, c.Next = sound, say("loss_backups_go_on")
 	case l.Fate == health.FateSurvives:
-		c.Tone, c.Next = good, say("loss_backups", "n", max(l.Withstands, 0))
+		c.Tone, c.Next = sound, say("loss_backups", "n", max(l.Withstands, 0))
 	}
 	return c
 }

@@ -5,6 +5,7 @@ package web
 import (
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +15,7 @@ import (
 	"holdfast/web/overview"
 )
 
-func TestAlarmsGoodNewsAndNotesStandApart(t *testing.T) {
+func TestAlarmsAndNotesStandApart(t *testing.T) {
 	f := eventful()
 	f.facts.Copies = []holdings.Copy{{Address: "s3:https://example.org/copy", Complete: noon, AsOf: noon, Keyed: true, Remote: true}}
 	f.facts.Concerns = append(f.facts.Concerns, overview.Concern{Kind: health.KitHere, Severity: "note"})
@@ -28,19 +29,16 @@ func TestAlarmsGoodNewsAndNotesStandApart(t *testing.T) {
 			}
 		}
 	}
-	if got := strings.Join(boxes, " "); got != "bad good still" {
+	if got := strings.Join(boxes, " "); got != "bad still" {
 		t.Errorf("the boxes are %s", got)
 	}
 }
 
-func TestAlarmsCrowdOutNoGoodNews(t *testing.T) {
-	all := make([]concern, mostConcerns+2)
-	for i := range all {
-		all[i].Tone = watch
-	}
-	kept, more := withFewAlarms(append(all, concern{Tone: good}))
-	if more != 2 || kept[len(kept)-1].Tone != good {
-		t.Errorf("%d more than %+v", more, kept)
+func TestAlarmsCrowdOutNoNote(t *testing.T) {
+	rows := append(slices.Repeat([]concern{{Tone: watch}}, mostConcerns+2), concern{Tone: sound})
+	view := verdictView{concern: concern{Tone: bad}, Also: rows}
+	if view.Within().More != 2 || len(view.Apart()) != 1 {
+		t.Errorf("%+v, and apart %+v", view.Within(), view.Apart())
 	}
 }
 

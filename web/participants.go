@@ -13,24 +13,27 @@ import (
 	"holdfast/p2p/network/pass"
 )
 
-const networkEvery = time.Minute
+// How often the other participants are asked.
+const (
+	networkEvery     = 15 * time.Second // while their table is shown
+	networkMarkEvery = time.Minute      // for the side bar
+)
 
 type participantsView struct {
 	Name       string
 	View       site.View     // without rows in an open network
 	Server     ledger.Server // this machine's
 	Admissions admission.Overview
-	Unread     string // in English
 
 	backups *backupwatch.Report // with what other members say; nil unless the node has told that
 }
 
-func (s *Server) participants() participantsView {
-	a := s.network.ask(s, question[participantsView]{every: networkEvery, work: s.askNetwork}, patience)
-	if a.Err != nil {
-		return participantsView{Unread: causeOf(a.Err)}
+func (s *Server) participants(wait time.Duration) answer[participantsView] {
+	q := question[participantsView]{every: networkEvery, work: s.askNetwork}
+	if wait == 0 {
+		q.every = networkMarkEvery
 	}
-	return a.Value
+	return s.network.ask(s, q, wait)
 }
 
 // participantVault is a row about the backups of a participant, as this machine's node sees it.
@@ -46,7 +49,7 @@ func participantVaults(r *backupwatch.Report) (rows []participantVault) {
 		row := participantVault{Row: found, ShortID: backupwatch.ShortID(found.ID), Tone: still}
 		switch {
 		case row.State == backupwatch.OnTime:
-			row.Tone = good
+			row.Tone = sound
 		case row.State == backupwatch.Silent:
 			row.Tone = bad
 		case row.State.NeedsPerson():

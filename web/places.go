@@ -33,7 +33,7 @@ func coverText(p *status.Places) phrase {
 func coverMark(f overview.Facts) mark {
 	safety := health.SafetyOf(f.OnlyHere, f.Places)
 	if safety.SurvivesMachine() {
-		return mark{good, say("mark_" + string(safety))}
+		return mark{sound, say("mark_" + string(safety))}
 	}
 	return mark{partly, say("mark_" + string(safety))}
 }
@@ -54,7 +54,7 @@ func (s *Server) placeRowsOf(v *vaultState, f overview.Facts, c overview.Concern
 	case c.Kind == health.KitLacksPlace && health.Has(f.Concerns, health.KitHere):
 		return []concern{} // kitRow says it
 	case c.Kind == health.KitLacksPlace:
-		row = paperRow(c.Key, f.Copies)
+		row = paperRow(f)
 	case c.Kind == health.OneMachine && f.OnlyHere.Nodes:
 		row.Text, row.Next, row.Buttons = say("all_nodes_here"), say("next_copy"), []link{v.button("offsite")}
 	case c.Kind == health.OneMachine && f.Places != nil:

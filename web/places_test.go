@@ -78,8 +78,8 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 		"machine that has the store":    sayPlan(situation.Store{Elsewhere: true}.Plan(full)),
 		"`holdfast store add DIR` adds": sayPlan(situation.Store{Alone: true}.Plan(full)),
 		"--offsite /usb`. No repair":    sayPlan(situation.Store{}.Plan(lost)),
-		"Plug in its disk":              sayPlan(remedy.Plan{{Kind: situation.PlugIn, Text: "plug in its disk"}}),
-		"Look: `holdfast status`":       sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
+		"Next: plug in its disk":        sayPlan(remedy.Plan{{Kind: situation.PlugIn, Text: "plug in its disk"}}),
+		"look: `holdfast status`":       sayPlan(remedy.Plan{{Kind: "untranslated", Text: "look", Command: remedy.Command{"status"}}}),
 	} {
 		if text := english.text(got); !strings.Contains(text, want) {
 			t.Errorf("%q lacks %q", text, want)
@@ -89,12 +89,10 @@ func TestThePageWordsEachRemedy(t *testing.T) {
 
 func TestAStepThatIsACommandIsShownAsOne(t *testing.T) {
 	for want, step := range map[string]remedy.Remedy{
-		"`sudo service cron start`":                      {Text: "sudo service cron start"},
-		"`holdfast schedule install --repair`":           {Text: "holdfast schedule install --repair"},
-		"`holdfast schedule install --config '/a b'`":    {Text: "holdfast schedule install --config '/a b'"},
-		"`holdfast status`":                              {Command: remedy.Command{"status"}},
-		"Look: `holdfast status`.":                       {Text: "look", Command: remedy.Command{"status"}},
-		"holdfast check --read-data finds what is lost.": {Text: "holdfast check --read-data finds what is lost"},
+		"`holdfast status`":                         {Command: remedy.Command{"status"}},
+		"look: `holdfast status`":                   {Text: "look", Command: remedy.Command{"status"}},
+		"/srv/holdfast is full.":                    {Text: "/srv/holdfast is full"},
+		"run `holdfast run a` and `holdfast run b`": remedy.Stepf("run %v and%v", remedy.Command{"run", "a"}, remedy.Command{"run", "b"}),
 	} {
 		for tag, v := range newMachine(t, nil).voices {
 			if got := v.text(inTerminalWords(step)); got != want {

@@ -39,7 +39,7 @@ func (s *Server) execute(vault, input string, out *output, args []string) (trans
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		return out.heard, nil
 	}
-	out.task.change(func(v *taskView) { v.failure = cmp.Or(v.failure, plainly(err.Error())) })
+	out.task.change(func(v *taskView) { v.failure = cmp.Or(v.failure, err.Error()) })
 	return out.heard, err
 }
 
@@ -92,9 +92,13 @@ func (t *task) hear(head messages.Head, one transcript) {
 	} else if m := decoded[messages.NextStep](one); m != nil {
 		t.change(func(v *taskView) { v.steps = append(v.steps, *m) })
 	} else if m := decoded[messages.Failure](one); m != nil {
-		t.log(m.Message)
-		t.log(m.Error.Hint)
-		t.change(func(v *taskView) { v.failure = plainly(m.Message) })
+		if t.isRefused(*m) { // the hint is about the command line
+			t.log(m.Reason())
+		} else {
+			t.log(m.Message)
+			t.log(m.Error.Hint)
+		}
+		t.change(func(v *taskView) { v.failure = m.Message })
 	} else {
 		t.log(head.Message)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -85,7 +84,7 @@ func (s *Server) showRecover(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	run := s.task(taskKey{kind: "recover"})
-	view.Done = run != nil && endsRecovery(run.Result)
+	view.Done = run != nil && endsRecovery(run.claim)
 	if len(waiting) > 0 && !view.Done {
 		s.recovery.looked.ask(s, question[struct{}]{every: lineEvery, work: func(ctx context.Context) (struct{}, error) {
 			fan.Map(waiting, 4, func(line string) error { return s.askHelper(ctx, line, false) }) // each line shows its trouble
@@ -119,19 +118,19 @@ func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
 		args := []string{"--phrase-file=-"}
 		if strings.TrimSpace(kit) == "" {
 			if _, err := os.Stat(file); err != nil { // words in the wrong field must not become an argument
-				return refusal(say("recover_no_kit"))
+				return refusal(say("recover_no_kit")), nil
 			}
 			args[0] = "--phrase-file=" + file
 		}
 		for _, disk := range disks {
 			if !filepath.IsAbs(disk) {
-				return refusal(say("restore_relative"))
+				return refusedField("recover_disks", say("restore_relative")), nil
 			}
 			args = append(args, "--store="+disk)
 		}
 		switch {
 		case len(strings.Fields(place)) > 1:
-			return refusal(say("recover_bad_place"))
+			return refusedField("recover_place", say("recover_bad_place")), nil
 		case strings.HasPrefix(place, "/"), isAddressLine(place):
 			args = append(args, "--bootstrap="+place)
 		case place != "":
@@ -165,54 +164,66 @@ func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
 			args = append(args, "--guardian="+file)
 		}
 		if len(args) == 0 {
-			return refusal(say("exit_shares"))
+			return refusal(say("exit_shares")), nil
 		}
 		return s.recoverInto(t, target, "", args), nil
 	})
 }
 
 func (s *Server) recoverInto(t *task, target, input string, args []string) concern {
+	t.fields = recoverFields()
 	if !filepath.IsAbs(target) {
-		return concern{Tone: bad, Text: say("restore_relative")}
+		return refusedField("recover_target", say("restore_relative"))
 	}
 	heard, err := s.converse(t, input, append([]string{"recover", "--target=" + target}, args...)...)
 	found := decodedLike(heard, messages.Claimed{Type: "recover"})
-	choice := decoded[messages.LossChoice](heard)
-	if found != nil {
-		s.store.hold()
-		t.change(func(v *taskView) { v.Commands = commandsOf(v.steps) })
+	if found == nil {
+		return failed(t, heard, say("recover_failed"), err)
+	}
+	s.store.hold()
+	t.change(func(v *taskView) { v.Commands = commandsOf(v.steps) })
+	v := s.vault(found.Name)
+	return withOtherKinds(t, v, s.recoveredFiles(t, v, target, heard, err), found)
+}
+
+func recoverFields() []input {
+	return []input{
+		ask(inputLines, "store", "recover_disks"), ask(inputText, "target", "recover_target"),
+		ask(inputText, "bootstrap", "recover_place").forFlag("pointer"),
+	}
+}
+
+// recoveredFiles says what has become of the files of a vault that was found.
+func (s *Server) recoveredFiles(t *task, v *vaultState, target string, heard transcript, err error) concern {
+	if choice := decoded[messages.LossChoice](heard); choice != nil {
+		return afterLoss(v, target, choice)
 	}
 	switch code := heard.exitName(); {
-	case found == nil:
-		return failed(t, heard, say("recover_failed"), err)
-	case choice != nil:
-		return afterLoss(s.vault(found.Name), target, choice)
 	case code == "E_SOURCE_UNREAD":
-		t.change(func(v *taskView) { v.Unfolded = true })
+		t.unfold()
 		return concern{Tone: watch, Text: say("recover_partly", "target", target), Next: say("recover_partly_next")}
 	case code == "E_DATA_LOST":
-		t.change(func(v *taskView) { v.Unfolded = true }) // the hint names the copies
+		t.unfold() // the hint names the copies
 		return concern{Tone: bad, Text: say("restore_gone"), Next: say("recover_rest", "target", target)}
 	case code == "E_DATA_OUT_OF_REACH":
 		return concern{Tone: bad, Text: say("restore_out_of_reach"), Next: say("recover_repeat")}
 	case err != nil:
 		return failed(t, heard, say("restore_failed"), err)
 	}
-	done := concern{Tone: good, Text: say("recover_done", "target", target), Next: say("recover_done_next")}
+	done := concern{Tone: sound, Text: say("recover_done", "target", target), Next: say("recover_done_next")}
 	if t.snapshot().countWarnings(messages.WarnNoQuorum) > 0 { // no backup can be resumed
-		done.Next, done.Buttons = phrase{}, []link{{URL: s.vaultURL(found.Name) + "/", Text: say("tab_overview")}}
-	} else if v := s.recoveredVault(); v != nil {
+		done.Next, done.Buttons = phrase{}, []link{{URL: v.url + "/", Text: say("tab_overview")}}
+	} else if s.recoveredVault() != nil {
 		done.Buttons = []link{v.button("resume"), v.button("move")}
 	}
-	return withOtherKinds(t, s.vault(found.Name), done, found)
+	return done
 }
 
 // afterLoss leads to the last backups before a sudden loss, which a recovery has met.
 func afterLoss(v *vaultState, target string, choice *messages.LossChoice) concern {
 	c := concern{Tone: bad, Text: say("recover_after_loss", "target", target), Next: say("sudden_gone")}
 	for _, id := range choice.Before {
-		back := v.url + "/restore?" + url.Values{"snapshot": {id}, "path": {"/"}}.Encode()
-		c.Next, c.Buttons = say("recover_before_loss"), append(c.Buttons, link{URL: back, Text: say("recover_snapshot", "id", short(id))})
+		c.Next, c.Buttons = say("recover_before_loss"), append(c.Buttons, link{URL: v.wholeRestoreURL(id), Text: say("recover_snapshot", "id", short(id))})
 	}
 	c.Buttons = append(c.Buttons, link{URL: v.url + "/", Text: say("setup_show")})
 	return c
@@ -224,8 +235,11 @@ func withOtherKinds(t *task, v *vaultState, c concern, found *messages.Claimed) 
 		t.warn(messages.WarnNotRestored, line)
 	}
 	if len(found.Buckets) > 0 {
-		c.Tone, c.Next = watch, say("recover_buckets", "names", found.Buckets).followedBy(c.Next)
-		c.Buttons = append([]link{{URL: v.bucketsURL(), Text: say("buckets_browse")}}, c.Buttons...)
+		if c.Tone == sound {
+			c.Tone = watch
+		}
+		c.Next = c.Next.followedBy(say("recover_buckets", "names", found.Buckets))
+		c.Buttons = append(c.Buttons, link{URL: v.bucketsURL(), Text: say("buckets_browse")})
 	}
 	return c
 }

@@ -83,7 +83,10 @@ func (s *Server) startRestore(w http.ResponseWriter, r *http.Request, v *vaultSt
 
 func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target string) bool {
 	counters := &snapshot.Counters{}
-	t := &task{view: taskView{Title: say("restore_task", "path", e.Path, "target", target), Total: e.Node.Size}, counted: counters.Bytes.Load}
+	t := &task{view: taskView{Title: say("restore_task", "path", e.Path, "target", target), Total: e.Node.Size}, counted: counters.Bytes.Load, vault: v}
+	if name := e.Snapshot.Bucket; name != "" {
+		t.view.Title = say("restore_task_bucket", "path", e.Path, "name", name, "target", target)
+	}
 	if e.Path == "/" {
 		t.view.Total = e.Snapshot.Info.Stats.Bytes
 	}
@@ -91,11 +94,11 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 		verdict, err := v.Restore(ctx, overview.Restoring{
 			Snapshot: e.Snapshot.ID(), Bucket: e.Snapshot.Bucket, Path: e.Path, Target: target, Counters: counters,
 			Warn:   func(text string) { t.warn("", text) },
-			Failed: func(path string, err error) { t.warn(messages.WarnNotRestored, foreign(path)+": "+causeOf(err)) },
+			Failed: func(path string, err error) { t.warn(messages.WarnNotRestored, path+": "+err.Error()) },
 		})
 		store := situation.OfProfile(s.cfg.Home, v.name)
 		if err != nil {
-			t.warn(messages.WarnNotRestored, causeIn(store, err))
+			t.log(err.Error())
 			return concern{Tone: bad, Text: say("restore_failed"), Next: restoreCause(store, err)}
 		}
 		if verdict == restore.Lost {
@@ -146,5 +149,5 @@ func restoreResult(verdict restore.Verdict, notes []phrase) concern {
 	case verdict != restore.Whole:
 		return concern{Tone: watch, Text: say("restore_done"), Next: say("restore_altered")}
 	}
-	return concern{Tone: good, Text: say("restore_done")}
+	return concern{Tone: sound, Text: say("restore_done")}
 }

@@ -159,10 +159,17 @@ func (s *Server) close() {
 	}
 }
 
-// routes lists all pages and actions. Only a POST changes anything.
 func (s *Server) routes() http.Handler {
 	mux := http.NewServeMux()
-	handle := func(method, path string, h http.HandlerFunc) { mux.Handle(method+" "+s.root()+path, h) }
+	s.eachRoute(func(method, path string, h http.HandlerFunc) { mux.Handle(method+" "+s.root()+path, h) })
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer s.useStore()()
+		mux.ServeHTTP(w, r)
+	})
+}
+
+// eachRoute lists all pages and actions. Only a POST changes anything.
+func (s *Server) eachRoute(handle func(method, path string, h http.HandlerFunc)) {
 	handle("GET", "/{$}", s.showHome)
 	handle("GET", "/assets/{name}", serveAsset)
 	handle("POST", "/language", s.switchLanguage)
@@ -216,10 +223,6 @@ func (s *Server) routes() http.Handler {
 	handle("POST", "/recover", s.recoverByKit)
 	handle("POST", "/recover/line", s.addHelper)
 	handle("POST", "/recover/guardians", s.recoverByGuardians)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		defer s.useStore()()
-		mux.ServeHTTP(w, r)
-	})
 }
 
 // showHome leads to the first thing that this machine has.

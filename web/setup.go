@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -113,12 +112,15 @@ type stepWork func(ctx context.Context, t *task, z *wizardState) (concern, error
 
 // inStep runs the work of a button, unless the set-up is at another step: the button was on an outdated page.
 func (s *Server) inStep(w http.ResponseWriter, r *http.Request, step setupStep, title phrase, work stepWork) {
+	_ = r.ParseForm() // a form that cannot be read has no values
+	fields := setupFields().typedIn(r.PostForm)
 	s.act(w, r, taskKey{kind: "setup"}, title, func(ctx context.Context, t *task) (concern, error) {
 		z := s.setupState()
 		if z.Step != step {
 			return concern{}, nil
 		}
 		defer func() { s.wizard.set(z) }()
+		t.fields = fields
 		return work(ctx, t, &z)
 	})
 }
@@ -189,7 +191,7 @@ func (s *Server) join(t *task, line string, operator bool, offer, listen string)
 	case err != nil:
 		return failed(t, heard, say("join_not_started"), err)
 	}
-	return concern{Tone: good, Text: say("join_done", "network", joined.Network)}
+	return concern{Tone: sound, Text: say("join_done", "network", joined.Network)}
 }
 
 func field(r *http.Request, name string) string { return strings.TrimSpace(r.PostFormValue(name)) }
@@ -216,8 +218,8 @@ func (s *Server) chooseFolders(w http.ResponseWriter, r *http.Request) {
 			z.Answers.Name, z.Answers.Paths, z.Answers.Exclude = a.Name, a.Paths, a.Exclude
 			return concern{}, nil
 		}
-		if len(a.Paths) == 0 || slices.ContainsFunc(a.Paths, func(p string) bool { return !filepath.IsAbs(p) }) {
-			return refusal(say("restore_relative"))
+		if len(a.Paths) == 0 || hasRelative(a.Paths) {
+			return refusedField("step_folders", say("restore_relative")), nil
 		}
 		result := s.plan(t, z, a, stepGuardians)
 		z.Answers.Hour = defaultHour
@@ -245,7 +247,7 @@ func (s *Server) chooseGuardians(w http.ResponseWriter, r *http.Request) {
 	s.inStep(w, r, stepGuardians, say("plan_working"), func(_ context.Context, t *task, z *wizardState) (concern, error) {
 		a := answers{Paths: z.Answers.Paths, Exclude: z.Answers.Exclude, Name: z.Plan.Name, Guardians: s.verified()}
 		if len(a.Guardians) == 1 {
-			return refusal(say("guardians_one"))
+			return refusal(say("guardians_one")), nil
 		}
 		result := s.plan(t, z, a, stepOperators)
 		z.Answers.Hour = defaultHour
@@ -269,7 +271,7 @@ func (s *Server) chooseOperators(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 		if len(a.Operators) == 0 { // without the flag, setup would take all
-			return refusal(say("operators_unconfirmed"))
+			return refusal(say("operators_unconfirmed")), nil
 		}
 		for _, one := range z.Plan.NewVault.Times {
 			a.Times = append(a.Times, messages.WaitingTime{Flag: one.Flag, Value: form.Get(one.Flag) + "d"})
@@ -302,7 +304,7 @@ func setupResult(t *task, heard transcript, end *messages.SetupEnd, err error) c
 	case err == nil && end.Open != "":
 		return concern{Tone: watch, Text: sayKind("setup_open", end.Open)}
 	case err == nil && end.Complete:
-		return concern{Tone: good, Text: say("setup_done")}
+		return concern{Tone: sound, Text: say("setup_done")}
 	case end.Saved:
 		return concern{Tone: watch, Text: say("setup_partly"), Next: say("setup_partly_next")}
 	}

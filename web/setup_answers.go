@@ -75,9 +75,29 @@ func (a answers) args(more ...string) []string {
 func listItem(value string) string { return `"` + strings.ReplaceAll(value, `"`, `""`) + `"` }
 
 // daysOf is a waiting time as the page asks for it.
-func daysOf(t messages.WaitingTime) string { return strconv.FormatInt(t.Seconds/86400, 10) }
+func daysOf(seconds int64) string { return strconv.FormatInt(seconds/86400, 10) }
 
 // purposeOf says what a waiting time does.
 func purposeOf(t messages.WaitingTime) phrase {
 	return say("time_" + strings.ReplaceAll(t.Flag, "-", "_"))
+}
+
+// setupFields names the fields of pages/setup.html for a refusal. Those that the page fills in are choices here, so
+// only their flag names them.
+func setupFields() (f form) {
+	for _, field := range [][2]string{
+		{"listen", "join_listen"}, {"paths", "step_folders"}, {"exclude", "exclude"}, {"name", "folders_name"},
+		{"mail", "daily_mail"}, {"smtp", "daily_smtp"}, {"smtp-user", "daily_user"},
+	} {
+		f.Fields = append(f.Fields, input{Name: field[0], Label: say(field[1])})
+	}
+	f.Fields = append(f.Fields, input{Name: "password-file", Label: say("daily_password")}.forFlag("smtp-password-file"))
+	for _, field := range [][2]string{
+		{"offer", "join_offer"}, {"schedule", "daily_hour"}, {"allow-few-operators", "choose_few"},
+		{"retention", "time_retention"}, {"cooling-off", "time_cooling_off"}, {"trash", "time_trash"}, {"expiry-after", "time_expiry_after"},
+		{"keep-monthly", "rule_keep_monthly"}, {"keep-yearly", "rule_keep_yearly"},
+	} {
+		f.Fields = append(f.Fields, input{Kind: inputCheck, Name: field[0], Label: say(field[1])})
+	}
+	return f
 }

@@ -123,7 +123,7 @@ func sameIn(v *vaultState, r *http.Request) string {
 // unreachable says why a vault cannot be read, with the step that the overview names.
 func (s *Server) unreachable(v *vaultState, text phrase, err error) notice {
 	store := s.askStore(v.name)
-	return notice{Text: text, Next: nextForUnchecked(store, err), Cause: causeIn(store, err)}
+	return notice{Text: text, Next: nextForUnchecked(store, err), Cause: causeOf(err)}
 }
 
 // hasNoDisk reports whether all disks of a vault are away, so that asking it would only take long.

@@ -1,17 +1,14 @@
 package web
 
 import (
-	"cmp"
-	"regexp"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/language"
 	"holdfast/internal/remedy"
+	"holdfast/ledger"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
 )
@@ -24,90 +21,114 @@ func sayPlan(plan remedy.Plan) phrase { return withPlan(nil, concern{}, plan).Ne
 
 // withPlan gives a concern its next steps. Without a vault they get no buttons.
 func withPlan(v *vaultState, c concern, plan remedy.Plan) concern {
-	c.Next = phrase{}
-	for _, r := range plan.Ordered() {
+	c.Next, plan = phrase{}, plan.Ordered()
+	for _, r := range plan {
 		p := say("next_"+string(r.Kind), "names", r.Names, "command", wholeText(r.Command.String()))
-		p.step = r
-		c.Next = c.Next.followedBy(p)
-	}
-	return withWaysTo(v, c, plan)
-}
-
-// withWaysTo adds the button of each remedy to a concern that has words. One without a button gets its command.
-func withWaysTo(v *vaultState, c concern, plan remedy.Plan) concern {
-	for _, r := range plan.Ordered() {
-		if b, has := buttonFor(v, r); has {
-			c.Buttons = append(c.Buttons, b)
-		} else if commandOf(r) != "" {
-			c.Next.steps = append(c.Next.steps, r)
+		if r.If != "" { // the sentence of its kind would drop the condition
+			p.Key += "_if"
 		}
+		b, hasButton := buttonFor(v, r)
+		if hasButton {
+			c.Buttons = append(c.Buttons, b)
+		}
+		p.step = step{r, hasButton, r.Destroys && !plan[0].Destroys}
+		c.Next = c.Next.followedBy(p)
 	}
 	c.Buttons = unseenButtons(c.Buttons, map[string]bool{})
 	return c
 }
 
-// withStepsOf completes the row of a concern with its remedies.
+// step is the remedy that a phrase words.
+type step struct {
+	remedy.Remedy
+	hasButton    bool
+	isLastResort bool // it gives data up, and another step may help
+}
+
+// Saving returns the sentences without the last resorts, which are folded away below them.
+func (p phrase) Saving() phrase {
+	p.then = slices.DeleteFunc(slices.Clone(p.then), func(next phrase) bool { return next.step.isLastResort })
+	return p
+}
+
+// LastResorts returns what Saving leaves out.
+func (p phrase) LastResorts() []phrase {
+	return slices.DeleteFunc(slices.Clone(p.then), func(next phrase) bool { return !next.step.isLastResort })
+}
+
+// withKinds leaves out the steps that have only the terminal's words, which may name its flags.
+func withKinds(plan remedy.Plan) remedy.Plan {
+	return slices.DeleteFunc(slices.Clone(plan), func(r remedy.Remedy) bool { return r.Kind == "" })
+}
+
+// withStepsOf gives the remedies of a concern to a row that has no step of its own.
 func withStepsOf(v *vaultState, f overview.Facts, row concern, c overview.Concern) concern {
-	plan, isVague := c.Plan(), row.Next.Key == "next_status"
-	hasKinds := slices.ContainsFunc(plan, func(r remedy.Remedy) bool { return r.Kind != "" })
+	plan := c.Plan()
+	hasCommand := slices.ContainsFunc(plan, func(r remedy.Remedy) bool { return r.Command != nil })
 	switch {
 	case len(row.Buttons) > 0, row.URL != "": // an action or a page has the way on
 		return row
-	case row.Next.Key == "": // it leaves the step to the row of its cause
-		return row
 	case f.Store.Alone, f.Store.Elsewhere: // the row has its own words about disks
 		return row
-	case isVague && hasKinds:
+	case row.Next.Key != "next_status":
+		return row
+	case hasCommand, len(withKinds(plan)) > 0:
 		return withPlan(v, row, plan)
-	case isVague, hasKinds:
-		return withWaysTo(v, row, plan)
 	}
 	return row
 }
 
 // rowOf words any concern by its kind and its remedies.
 func rowOf(v *vaultState, c overview.Concern) concern {
-	return withPlan(v, concern{Tone: toneOf(c), Text: gloss(string(c.Kind), plainly(c.Subject))}, c.Plan())
+	return withPlan(v, concern{Tone: toneOf(c), Text: gloss(string(c.Kind), c.Subject)}, c.Plan())
 }
 
-// inTerminalWords is a remedy as the terminal words it, made into a sentence. A command alone gets no full stop.
-func inTerminalWords(r remedy.Remedy) phrase {
-	text := r.String()
-	if text == r.Command.String() || onlyCommand.MatchString(text) {
-		return say("step_command", "before", "", "command", wholeText(text), "after", "")
+// inTerminalWords is a remedy as the terminal words it, with each command marked as one.
+func inTerminalWords(r remedy.Remedy) (all phrase) {
+	texts, commands := r.Parts()
+	if len(commands) == 0 {
+		return say("step_words", "text", wholeText(texts[0]))
 	}
-	if !strings.HasPrefix(text, "holdfast ") {
-		first, size := utf8.DecodeRuneInString(text)
-		text = string(unicode.ToUpper(first)) + text[size:]
+	before := texts[0]
+	for i, command := range commands {
+		all = all.followedBy(say("step_command", "before", wholeText(before), "command", wholeText(command.String()), "after", wholeText(texts[i+1])))
+		before = ""
 	}
-	if r.Command == nil {
-		return say("step_words", "text", wholeText(text))
-	}
-	before, after, _ := strings.Cut(text, r.Command.String())
-	return say("step_command", "before", wholeText(before), "command", wholeText(r.Command.String()), "after", wholeText(after+"."))
+	return all
 }
 
-// onlyCommand matches a step that has no Command, and whose words are one.
-var onlyCommand = regexp.MustCompile(`^sudo |^` + commandName.String() + `( --[a-z-]+( [A-Z/]\S*| '[^']*')?)*$`)
-
-// worded gives a remedy without a sentence that fits it the terminal's words, after their gloss.
+// worded gives a remedy the terminal's words where the page has no sentence that fits it, or no other way to carry it out.
 func (v *voice) worded(p phrase) phrase {
-	sentence, isKnown := v.Lookup(p.Key, p.Values)
-	lacksNames := len(p.step.Names) == 0 && strings.Contains(sentence, "{names}")
-	fits := isKnown && !lacksNames
-	if fits || p.step.String() == "" {
+	r := p.step
+	if r.IsZero() {
 		return p
 	}
-	words, summary := inTerminalWords(p.step), say("gloss_"+p.Key)
-	if v.Tag != language.English && v.Text[summary.Key] != "" {
-		words = summary.followedBy(words)
+	p.step = step{}
+	pattern, isKnown := v.Lookup(p.Key, p.Values)
+	lacksNames := len(r.Names) == 0 && strings.Contains(pattern, "{names}")
+	hasWay := r.hasButton || r.Command == nil || strings.Contains(pattern, "`")
+	switch summary := "gloss_next_" + string(r.Kind); {
+	case isKnown && !lacksNames:
+		if hasWay || v.hasOwnWordsFor(r.Remedy) {
+			return p
+		}
+	case v.Tag != language.English && v.Text[summary] != "" && r.If == "":
+		p.Key = summary
+	default:
+		p.Key = "step_next"
 	}
-	words.then, words.steps = append(words.then, p.then...), p.steps
-	return words
+	p.then = slices.Insert(slices.Clone(p.then), 0, inTerminalWords(r.Remedy))
+	return p
 }
 
 func buttonFor(v *vaultState, r remedy.Remedy) (_ link, has bool) {
 	if v == nil {
+		return link{}, false
+	}
+	if r.Kind == situation.KindOf(status.StepBackup) || r.Kind == situation.KindOf(status.StepBackupAgain) {
+		return link{URL: v.tabURL("jobs"), Text: say("tab_jobs")}, true
+	}
+	if v.facts.peek().Value.Rights == ledger.Append { // the other steps need a machine that may read
 		return link{}, false
 	}
 	switch r.Kind {
@@ -119,8 +140,6 @@ func buttonFor(v *vaultState, r remedy.Remedy) (_ link, has bool) {
 		return v.button("renew"), true
 	case situation.KindOf(status.StepUndo):
 		return v.button("undo"), true
-	case situation.KindOf(status.StepBackup), situation.KindOf(status.StepBackupAgain):
-		return link{URL: v.tabURL("jobs"), Text: say("tab_jobs")}, true
 	case health.ReplaceCopy, health.AskForNewLine, health.AskForAddressLine, health.SeeProvider:
 		return v.button("offsite"), true
 	case health.AppointGuardians:
@@ -130,13 +149,3 @@ func buttonFor(v *vaultState, r remedy.Remedy) (_ link, has bool) {
 	}
 	return link{}, false
 }
-
-// commandOf returns the name of the command that a remedy has, or that its words name first; empty if there is none.
-func commandOf(r remedy.Remedy) string {
-	return commandName.FindString(cmp.Or(r.Command.String(), r.Text))
-}
-
-var commandName = regexp.MustCompile(`holdfast( [a-z][a-z0-9-]*){1,2}`)
-
-// showsCommandOf reports whether a text has the command of a remedy.
-func showsCommandOf(text string, r remedy.Remedy) bool { return strings.Contains(text, commandOf(r)) }

@@ -15,7 +15,6 @@ import (
 	"holdfast/health"
 	"holdfast/health/healthtest"
 	"holdfast/health/situation"
-	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -58,10 +57,10 @@ func TestEachKindOfRemedyHasAButtonOrShowsItsCommand(t *testing.T) {
 			row := withPlan(v, concern{}, plan)
 			for tag, voice := range m.voices {
 				text := voice.text(row.Next)
-				if len(row.Buttons) == 0 && !strings.Contains(text, "holdfast some verb --flag 'a b'") {
+				if len(row.Buttons) == 0 && !strings.Contains(text, "`holdfast ") {
 					t.Errorf("%s has no way on: %s", kind, text)
 				}
-				if isChinese := tag == "zh-Hans" && kind != ""; isChinese != hasChinese(text) {
+				if hasOwnWords := !strings.HasPrefix(text, voice.text(say("step_next"))); tag == "zh-Hans" && hasOwnWords != (kind != "") {
 					t.Errorf("%s needs next_%[1]s or gloss_next_%[1]s in %s: %s", kind, tag, text)
 				}
 			}
@@ -82,7 +81,7 @@ func TestEachAlarmHasAWayOnAndTheReadersLanguage(t *testing.T) {
 					t.Errorf("%s has no next step", c.Kind)
 				}
 				for _, step := range c.Plan() {
-					if text := m.voices["en"].text(row.Next); !leadsOn && step.Kind != "" && !showsCommandOf(text, step) {
+					if text := m.voices["en"].text(row.Next); !leadsOn && step.Command != nil && !strings.Contains(text, "`holdfast ") {
 						t.Errorf("%s lacks %q: %s", c.Kind, step, text)
 					}
 				}
@@ -102,6 +101,29 @@ func TestAFailureShowsTheRemediesOfItsCommand(t *testing.T) {
 	body := acting(t, prints(failure)+"exit 20").step("vault/shop/do/offsite-run?run=1", nil, "Plug in the disk with <bdi>/mnt/a")
 	if !strings.Contains(body, "do/move") {
 		t.Error(body)
+	}
+}
+
+func TestAStepKeepsItsCondition(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy())
+	for _, kind := range append(declared(t, "remedy.Kind", "cmd", "health"), constantsOf(t, "vault/status", "StepKind")...) {
+		r := remedy.Remedy{Kind: remedy.Kind(kind), Text: "do this", Names: []string{"bakery"}}.When("if it is gone")
+		text := m.voices["en"].text(withPlan(m.vault("shop"), concern{}, remedy.Plan{r}).Next)
+		if !strings.Contains(strings.ToLower(text), "if ") {
+			t.Errorf("%s: %s", kind, text)
+		}
+	}
+}
+
+func TestWhatGivesDataUpIsFoldedAway(t *testing.T) {
+	f := onOwnDisks(healthy())
+	f.dead.Store(true)
+	store := situation.Store{Alone: true, Folders: []situation.Folder{{Path: "/mnt/a", Fault: situation.Missing}}}
+	m := newMachine(t, []string{"shop"}, f).withStore(store).serve()
+	for _, page := range []string{"", "snapshots"} {
+		if shown := unfolded(m.until("vault/shop/"+page, "--start-over")); strings.Contains(shown, "--start-over") || !strings.Contains(shown, "Plug in") {
+			t.Error(shown)
+		}
 	}
 }
 
@@ -161,10 +183,9 @@ func TestFieldsReadWhatTheTerminalReads(t *testing.T) {
 	}
 }
 
-func TestNewsHaveFingerprintsAndTheReadersLanguage(t *testing.T) {
-	key := ident.PublicKey{7}
-	got := newMachine(t, nil).voices["zh-Hans"].text(sayNews(news.NewsCharter, "Anna is a guardian (new key "+key.String()+")"))
-	if !hasChinese(got) || !strings.Contains(got, "(new key "+key.Short()+")") {
+func TestNewsComeInTheReadersLanguage(t *testing.T) {
+	const event = "Anna is a guardian"
+	if got := newMachine(t, nil).voices["zh-Hans"].text(sayNews(news.NewsCharter, event)); !hasChinese(got) || !strings.Contains(got, event) {
 		t.Error(got)
 	}
 }

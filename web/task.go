@@ -24,7 +24,7 @@ type task struct {
 	counted func() int64 // the bytes that are done; nil if the work reports them
 
 	vault  *vaultState // that it works on; may be nil
-	before []concern   // the alarms of that vault when it began
+	fields []input     // of the form that has started it
 }
 
 // taskView is the view model of the template "task".
@@ -32,19 +32,15 @@ type taskView struct {
 	Title       phrase
 	Started     time.Time
 	Running     bool
-	Done, Total int64 // bytes; the total is 0 if it is not known
-	Result      concern
+	Done, Total int64       // bytes; the total is 0 if it is not known
+	Result      verdictView // the outcome as it is judged now; zero while the task runs
 	Lines       []string
-	Unfolded    bool // the lines are needed to understand the result
+	Unfolded    bool       // the lines are needed to understand the result
+	Commands    []copyLine // that follow the result
 
-	Commands []copyLine         // that follow the result
-	Warnings []messages.Warning // that the terminal would print
-	Raised   []concern          // the vault's alarms that are newer than the task
-
-	ended         time.Time
-	isUnconfirmed bool   // the vault has not been checked since the task ended
-	failure       string // of its last command; empty if that has succeeded
-	steps         []messages.NextStep
+	outcome
+	ended time.Time
+	steps []messages.NextStep
 }
 
 // Percent is how much is done.
@@ -56,18 +52,21 @@ func (t *task) change(f func(*taskView)) {
 	f(&t.view)
 }
 
+// unfold shows the lines, which are needed to understand the result.
+func (t *task) unfold() { t.change(func(v *taskView) { v.Unfolded = true }) }
+
 func (t *task) log(line string) {
 	if line == "" {
 		return
 	}
-	t.change(func(v *taskView) { v.Lines = append(v.Lines[max(len(v.Lines)+1-mostLines, 0):], plainly(line)) })
+	t.change(func(v *taskView) { v.Lines = append(v.Lines[max(len(v.Lines)+1-mostLines, 0):], foreign(line)) })
 }
 
 func (t *task) snapshot() *taskView {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	v := t.view
-	v.Lines, v.Warnings = slices.Clone(v.Lines), slices.Clone(v.Warnings)
+	v.Lines, v.warnings = slices.Clone(v.Lines), slices.Clone(v.warnings)
 	if t.counted != nil {
 		v.Done = t.counted()
 	}
@@ -76,9 +75,6 @@ func (t *task) snapshot() *taskView {
 
 // start runs work in the background; false if work with that key is still running.
 func (s *Server) start(key taskKey, t *task, work func(context.Context) concern) bool {
-	if t.vault != nil {
-		t.before = s.alarmsOf(t.vault, s.know(t.vault))
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if old := s.tasks[key]; old != nil && old.snapshot().Running {
@@ -87,7 +83,7 @@ func (s *Server) start(key taskKey, t *task, work func(context.Context) concern)
 	t.view.Started, t.view.Running, s.tasks[key] = s.now(), true, t
 	return s.work.Go(key.kind, func(ctx context.Context) error {
 		result := work(ctx)
-		t.change(func(v *taskView) { v.Running, v.Result, v.ended = false, result, s.now() })
+		t.change(func(v *taskView) { v.Running, v.claim, v.ended = false, result, s.now() })
 		return nil
 	})
 }
@@ -109,6 +105,26 @@ func (s *Server) task(key taskKey) *taskView {
 	t := s.tasks[key]
 	s.mu.Unlock()
 	return s.outcomeOf(t)
+}
+
+// outcomeOf returns a task as it is shown now; nil for nil. The present concerns are those of its vault, or else of
+// the whole machine.
+func (s *Server) outcomeOf(t *task) *taskView {
+	if t == nil {
+		return nil
+	}
+	view := t.snapshot()
+	if view.Running {
+		return view
+	}
+	if t.vault == nil {
+		view.outcome = view.beside(s.headlines()...)
+	} else {
+		v := s.vault(t.vault.name) // a move gives the name to another vault
+		view.outcome = view.beside(s.verdictOf(v, s.know(v)))
+	}
+	view.Result = judge(view.outcome)
+	return view
 }
 
 // buttonWork is the work behind a button. Without an error, a zero concern means that the page itself shows the result.
@@ -147,12 +163,3 @@ func (s *Server) latest(kind string, names ...string) *taskView {
 	s.mu.Unlock()
 	return s.outcomeOf(last)
 }
-
-// refusal is the result of a step that was not taken, as for a mistyped answer.
-func refusal(text phrase) (concern, error) {
-	text.refuses = true
-	return concern{Tone: bad, Text: text}, nil
-}
-
-// IsRefusal reports whether nothing was tried. That is no alarm, so it is not red.
-func (c concern) IsRefusal() bool { return c.Text.refuses }

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"holdfast/internal/typed"
@@ -34,4 +36,8 @@ func typedPlace(text string) string {
 		text = lines[0].Value()
 	}
 	return typed.WithHome(strings.Trim(text, `"`))
+}
+
+func hasRelative(paths []string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool { return !filepath.IsAbs(path) })
 }

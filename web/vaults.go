@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/vault/status"
 	"holdfast/vault/view/tree"
 	"holdfast/web/overview"
 )
@@ -90,7 +91,11 @@ func (s *Server) know(v *vaultState) knowledge {
 		return knowledge{Facts: a.Value, Have: a.Have, IsResting: true}
 	}
 	if s.store.lent.Load() == 0 {
-		a = v.facts.ask(s, question[overview.Facts]{every: renewal(a.Err), work: v.Gather}, 0)
+		q := question[overview.Facts]{every: renewal(a.Err), work: v.Gather}
+		if a.Err == nil && a.Value.Verdict == status.VerdictEmpty { // its check is cheap, and its first backup is awaited
+			q.every = freshFor
+		}
+		a = v.facts.ask(s, q, 0)
 	}
 	k := knowledge{Facts: a.Value, Have: a.Have, Outdated: a.Outdated, Busy: a.Busy, Err: a.Err}
 	age := s.now().Sub(k.At)

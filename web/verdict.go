@@ -8,14 +8,10 @@ import (
 
 	"holdfast/health"
 	"holdfast/health/situation"
-	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 	"holdfast/web/overview"
 )
-
-// mostConcerns is how many further alarms are listed below the verdict.
-const mostConcerns = 6
 
 // concern is one thing that needs a person.
 type concern struct {
@@ -25,59 +21,50 @@ type concern struct {
 	Buttons    []link // the actions that resolve it
 }
 
-// verdictView is the sentence on top.
-type verdictView struct {
-	concern
-	Mark  mark
-	Cause string    // in English
-	Also  []concern // further alarms, the state of the data if an alarm has taken its place, and the notes
-	More  int       // alarms that are not listed
-}
-
-// verdictOf is the verdict with the first of its alarms.
+// verdictOf is the headline of a vault.
 func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
-	view := s.wholeVerdictOf(v, k)
-	view.Also, view.More = withFewAlarms(view.Also)
-	return view
-}
-
-// wholeVerdictOf puts the worst first. Only current facts without any alarm are called safe.
-func (s *Server) wholeVerdictOf(v *vaultState, k knowledge) verdictView {
 	if rest, isResting := s.restOf(v); isResting {
 		return s.restingVerdict(v, k, rest)
 	}
 	k.Store = s.storeOf(v, k.Facts)
-	all, notes := s.concernsOf(v, k.Facts)
+	alarms, notes := s.concernsOf(v, k.Facts)
 	data := dataConcern(v, k.Facts)
-	var view verdictView
+	o := outcome{claim: data, word: say("mark_unsafe"), isUnconfirmed: k.Outdated}
 	switch {
 	case !k.Current:
-		view = unchecked(k)
-		isLockedOut := health.OutageOf(k.Store, k.Err) == health.OutageLockedOut
-		if k.Err != nil && !k.Store.Alone && !isLockedOut {
-			view.Buttons = []link{s.button("mend")}
-		}
+		o = s.unchecked(k)
 		isOutdated := k.Err != nil && callsDataReadable(k.Verdict)
 		if k.Have && !k.Verdict.Safe() && !isOutdated {
-			all = append([]concern{data}, all...)
+			o.present = []concern{data}
 		}
-		notes = withoutTicks(notes)
 	case k.HasStopped:
-		view = verdictView{concern: stoppedConcern(v, k.Facts), Mark: mark{bad, say("mark_unsafe")}}
-		all = append([]concern{data}, all...)
-	case !k.Verdict.Safe():
-		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_unsafe")}}
-	case len(all) > 0:
-		view = verdictView{concern: all[0], Mark: mark{all[0].Tone, say("mark_attention")}}
-		all = append(all[1:], data)
+		o.claim, o.present = stoppedConcern(v, k.Facts), []concern{data}
 	case k.Verdict == status.VerdictEmpty:
-		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_empty")}}
-	default:
-		view = verdictView{concern: data, Mark: coverMark(k.Facts)}
+		o.word = say("mark_empty")
+	case k.Verdict == status.VerdictReduced:
+		o.word = say("mark_attention")
+	case k.Verdict.Safe():
+		o.word = coverMark(k.Facts).Word
 	}
-	all = once(slices.Concat([]concern{view.concern}, all, notes))
-	view.concern, view.Also = all[0], all[1:]
+	if o.claim.Tone.IsAlarm() && k.Store.HasFault() { // the disk is the cause of all that follows
+		o.claim.Text, o.isPinned = sayFaults(k.Store).followedBy(o.claim.Text), true
+	}
+	o.present = slices.Concat(o.present, alarms, notes)
+	view := judge(o)
+	view.Cause = causeOf(k.Err)
 	return view
+}
+
+// sayFaults names each folder of a store that does not work.
+func sayFaults(store situation.Store) (all phrase) {
+	for _, f := range store.Faulty() {
+		key := "disk_" + string(f.Fault)
+		if f.IsFull {
+			key = "disk_full"
+		}
+		all = all.followedBy(say(key, "path", f.Path))
+	}
+	return all
 }
 
 // restingVerdict reports only what needs no disk, as status does while a job keeps the disk unmounted.
@@ -88,32 +75,17 @@ func (s *Server) restingVerdict(v *vaultState, k knowledge, rest concern) verdic
 	}
 	found := v.resting.ask(s, question[[]overview.Concern]{every: freshFor, work: look}, time.Second)
 	rows, _ := s.concernsOf(v, overview.Facts{Concerns: found.Value, Copies: k.Copies})
-	state := mark{still, say("mark_resting")}
-	if len(rows) > 0 {
-		state = mark{rows[0].Tone, say("mark_attention")}
-	}
-	rows = append(rows, rest)
 	for _, j := range s.recordedJobs(v) {
 		if !j.Succeeded.IsZero() {
 			rows = append(rows, concern{Tone: still, Text: say("job_succeeded_at", "job", j.Name, "time", j.Succeeded)})
 		}
 	}
-	return verdictView{concern: rows[0], Mark: state, Also: rows[1:]}
+	return judge(outcome{claim: rest, word: say("mark_resting"), present: rows})
 }
 
 // callsDataReadable reports whether a verdict that is not safe still says that no data is lost.
 func callsDataReadable(v status.Verdict) bool {
 	return slices.Contains([]status.Verdict{status.VerdictMissing, status.VerdictNoBackups, status.VerdictCutOff}, v)
-}
-
-// withoutTicks turns good news into notes, for facts that are not current.
-func withoutTicks(rows []concern) []concern {
-	for i, c := range rows {
-		if c.Tone == good {
-			rows[i].Tone = still
-		}
-	}
-	return rows
 }
 
 // stoppedConcern says what to do without a quorum. A recovered machine has no jobs that a move could run first.
@@ -122,47 +94,41 @@ func stoppedConcern(v *vaultState, f overview.Facts) concern {
 	c.Next, c.Buttons = say("backups_stopped_next", "names", f.Next.Names), []link{v.button("move")}
 	if health.Has(f.Concerns, health.MoveUnfinished) {
 		c.Text, c.Next = say("backups_moving"), say("concern_move_unfinished_next")
+	} else if f.Rights == ledger.Append { // a move must read the vault
+		c.Next, c.Buttons = say("next_bring_back", "names", f.Next.Names), nil
 	} else if !f.Rights.CanAppend() {
 		c.Next, c.Buttons = say("backups_stopped_recovered", "names", f.Next.Names), nil
 	}
 	return c
 }
 
-// withFewAlarms leaves out the alarms beyond mostConcerns, and counts them.
-func withFewAlarms(all []concern) (kept []concern, more int) {
-	alarms := 0
-	for _, c := range all {
-		if c.Tone.isAlarm() {
-			alarms++
+// unchecked is the outcome without current facts. The alarms of older ones do not take its place.
+func (s *Server) unchecked(k knowledge) outcome {
+	if k.Err == nil {
+		asking := concern{Tone: still, Text: say("verdict_checking")}
+		if k.Have {
+			asking.Next = say("next_checking", "time", k.At)
 		}
-		if !c.Tone.isAlarm() || alarms <= mostConcerns {
-			kept = append(kept, c)
-		}
+		return outcome{claim: asking, isPinned: true, isUnconfirmed: true}
 	}
-	return kept, len(all) - len(kept)
-}
-
-// unchecked is the verdict without current facts.
-func unchecked(k knowledge) verdictView {
-	view := verdictView{concern: concern{Tone: still, Text: say("verdict_checking")}, Mark: mark{still, say("mark_checking")}}
-	if k.Err != nil {
-		view = verdictView{concern{Tone: bad, Text: say("verdict_unreachable"), Next: nextForUnchecked(k.Store, k.Err)}, mark{bad, say("mark_unknown")}, causeIn(k.Store, k.Err), nil, 0}
-	} else if k.Have {
-		view.Next = say("next_checking", "time", k.At)
+	c := concern{Tone: bad, Text: say("verdict_unreachable"), Next: nextForUnchecked(k.Store, k.Err)}
+	if !k.Store.Alone && health.OutageOf(k.Store, k.Err) != health.OutageLockedOut {
+		c.Buttons = []link{s.button("mend")}
 	}
-	return view
+	return outcome{claim: c, word: say("mark_unknown")}
 }
 
 func nextForUnchecked(store situation.Store, err error) phrase {
 	outage := health.OutageOf(store, err)
-	plan := remedy.Plan{{Kind: remedy.Kind(outage)}}
+	next := say("next_" + string(outage))
 	switch outage {
 	case health.OutageLockedOut, health.OutageOther:
-		return sayPlan(plan)
+		return next
 	case health.OutageDisks:
-		_, plan = store.Unreachable(err)
+		_, plan := store.Unreachable(err)
+		return sayPlan(situation.WithCopies(plan, store.Leads()))
 	}
-	return sayPlan(situation.WithCopies(plan, store.Leads()))
+	return next.followedBy(sayPlan(situation.WithCopies(nil, store.Leads())))
 }
 
 func dataConcern(v *vaultState, f overview.Facts) concern {
@@ -179,7 +145,7 @@ func dataConcern(v *vaultState, f overview.Facts) concern {
 		c.Text = say("verdict_gone")
 	}
 	survives := say("cover_operators", "n", max(f.Withstands, 0))
-	isCalledSafe := coverMark(f).Tone == good
+	isCalledSafe := coverMark(f).Tone == sound
 	switch f.Verdict {
 	case status.VerdictSafe:
 		c.Tone = coverMark(f).Tone
@@ -249,7 +215,7 @@ func drillMark(d overview.Drill) mark {
 	case d.Overdue:
 		return mark{watch, say("overdue")}
 	case d.Result == ledger.DrillPassed:
-		return mark{good, say("drill_passed")}
+		return mark{sound, say("drill_passed")}
 	case d.Result == ledger.DrillPlanned:
 		return mark{still, say("drill_planned")}
 	}

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"holdfast/app/invite"
 	"holdfast/app/messages"
 	"holdfast/internal/language"
-	"holdfast/internal/remedy"
 	"holdfast/internal/visible"
 	"holdfast/internal/webpage"
 	"holdfast/vault/news"
@@ -38,8 +36,7 @@ type phrase struct {
 	refuses  bool     // it says why a step was not taken
 	then     []phrase // the sentences that follow
 
-	step  remedy.Remedy // that it words; may be zero
-	steps remedy.Plan   // that have no button; each command that the sentences lack follows them
+	step step // that it words; may be zero
 }
 
 // say makes a phrase of a key, and of names that alternate with values. The int "n" chooses the plural form.
@@ -63,7 +60,9 @@ func (p phrase) followedBy(next phrase) phrase {
 		return next
 	}
 	if next.Key != "" {
-		p.then = append(slices.Clip(p.then), next)
+		rest := next.then
+		next.then = nil
+		p.then = slices.Concat(p.then, []phrase{next}, rest)
 	}
 	return p
 }
@@ -76,14 +75,7 @@ func gloss(kind, english string) phrase {
 	return phrase{Key: "gloss_" + kind, english: english}
 }
 
-// namedKey finds a whole key in a sentence, and none in a command.
-var namedKey = regexp.MustCompile(`\bkey z6Mk\w+`)
-
-// sayNews shows keys by their fingerprints, like the rest of the page.
-func sayNews(kind news.NewsKind, english string) phrase {
-	shorten := func(found string) string { return "key " + fingerprintOf(strings.TrimPrefix(found, "key ")) }
-	return gloss("news_"+string(kind), namedKey.ReplaceAllStringFunc(english, shorten))
-}
+func sayNews(kind news.NewsKind, english string) phrase { return gloss("news_"+string(kind), english) }
 
 func sayTodo(t messages.Todo) phrase {
 	if strings.HasPrefix(t.Kind, "fix_") {
@@ -131,8 +123,8 @@ func (v *voice) funcs(root string) template.FuncMap {
 		"say":   func(key string, pairs ...any) template.HTML { return v.html(say(key, pairs...)) },
 		"plain": func(key string, pairs ...any) string { return v.text(say(key, pairs...)) },
 		"words": v.html, "text": v.text, "list": v.list, "span": v.span, "time": v.time, "day": v.day,
-		"size": webpage.Size, "name": foreign, "cause": plainly, "count": func(n int64) int { return int(n) },
-		"days": daysOf, "seconds": exactSeconds, "purpose": purposeOf, "todo": sayTodo, "byKind": byKind, "failure": sayCause, "whole": plainlyWhole,
+		"size": webpage.Size, "name": foreign, "count": func(n int64) int { return int(n) },
+		"days": daysOf, "seconds": exactSeconds, "purpose": purposeOf, "todo": sayTodo, "byKind": byKind, "failure": sayCause, "whole": visible.Text,
 		"fields": func(w invite.Words) []string { return strings.Fields(string(w)) },
 	}
 }
@@ -151,7 +143,7 @@ func foreign(text string) string {
 func (v *voice) html(p phrase) template.HTML {
 	p = v.worded(p)
 	all := language.HTML(v.resolve(p))
-	for _, next := range v.sequel(p) {
+	for _, next := range p.then {
 		all += " " + v.html(next)
 	}
 	return all
@@ -160,26 +152,10 @@ func (v *voice) html(p phrase) template.HTML {
 func (v *voice) text(p phrase) string {
 	p = v.worded(p)
 	all := []string{language.Plain(v.resolve(p))}
-	for _, next := range v.sequel(p) {
+	for _, next := range p.then {
 		all = append(all, v.text(next))
 	}
 	return strings.Join(all, " ")
-}
-
-// sequel returns the sentences that follow a phrase. A command that they lack is given in the terminal's words.
-func (v *voice) sequel(p phrase) []phrase {
-	if len(p.steps) == 0 {
-		return p.then
-	}
-	steps, all := p.steps, slices.Clone(p.then)
-	p.steps = nil
-	said := v.text(p)
-	for _, step := range steps {
-		if !showsCommandOf(said, step) && !v.hasOwnWordsFor(step) {
-			all = append(all, inTerminalWords(step))
-		}
-	}
-	return all
 }
 
 func (v *voice) resolve(p phrase) (string, language.Values) {

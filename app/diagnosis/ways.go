@@ -161,6 +161,7 @@ func (w WaysOn) Plan() remedy.Plan {
 		prose.Mark(canRescue, ", or rescue this vault with the saved node keys"), remedy.Command{"status"}).As(situation.KindOf(status.StepMove))
 	if len(w.silent) > 0 {
 		move = move.When("if " + w.gone())
+		move.Names = w.silent
 	}
 	if w.frozen {
 		return append(w.store.Plan(status.Step{Kind: status.StepBringBack, Names: w.silent, ThenFinish: true}), move)

@@ -7,6 +7,7 @@ type Failure struct {
 	Code    int           `json:"code"` // the exit code
 	Message string        `json:"message"`
 	Error   FailureDetail `json:"error"`             // the details
+	Input   *BadInput     `json:"input,omitempty"`   // if the command line is known to have caused the failure
 	WaysOn  []Way         `json:"ways_on,omitempty"` // what can be done if too few members vote
 
 	Remedies remedy.Plan `json:"remedies,omitempty"` // the steps that the hint words

@@ -93,6 +93,8 @@ type WaitingTime struct {
 	Value   string `json:"value"`   // as the flag takes it
 	Seconds int64  `json:"seconds"` // the same in seconds
 	Meaning string `json:"meaning"` // what the time protects, in words
+
+	LeastSeconds int64 `json:"least_seconds"` // the shortest time that this vault can have
 }
 
 type Guardian struct {

@@ -68,6 +68,14 @@ func (r Remedy) words() (text string, commands []Command) {
 // String returns the words, with each command in its place.
 func (r Remedy) String() string { return fill(r.words()) }
 
+// Parts returns the words before, between and after the commands. There is one text more than there are commands.
+func (r Remedy) Parts() (texts []string, commands []Command) {
+	text, commands := r.words()
+	texts = make([]string, len(commands)+1)
+	copy(texts, strings.SplitN(text, Here, len(texts)))
+	return texts, commands
+}
+
 func fill(text string, commands []Command) string {
 	var line strings.Builder
 	for _, c := range commands {

@@ -49,10 +49,18 @@ func Load(path string) (Config, error) {
 		return Config{}, fmt.Errorf("%s: %w", path, err)
 	}
 	if err != nil {
-		return Config{}, fmt.Errorf("%s: %s", path, Redact(err.Error()))
+		return Config{}, FileError{path + ": " + Redact(err.Error()), tomlfile.LineOf(err)}
 	}
 	return c, nil
 }
+
+// FileError is a mistake in a file of jobs. It wraps no error, since the parser's may quote a secret.
+type FileError struct {
+	text string
+	Line int // 0 if it is not known
+}
+
+func (e FileError) Error() string { return e.text }
 
 // Select returns the named jobs, or all without names.
 func (c Config) Select(names ...string) (chosen []Job, err error) {

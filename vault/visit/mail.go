@@ -121,3 +121,10 @@ func (v *Visit) callMembers(ctx context.Context, key guardian.Key, name string, 
 	}
 	return s, nil
 }
+
+// LacksMailers reports whether the guardian has an address, and fewer than two members would write to it, in a vault
+// whose members change by themselves.
+func (v *Visit) LacksMailers() bool {
+	s := v.MailState()
+	return v.Charter().Follows() && s.Address.To != "" && s.Writing() < 2
+}

@@ -13,6 +13,7 @@ import (
 	"holdfast/placement/holdings"
 	"holdfast/placement/margin"
 	"holdfast/recovery/resume"
+	"holdfast/recovery/settings"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/follow"
 	"holdfast/vault/replica"
@@ -45,6 +46,8 @@ type Facts struct {
 
 	OldVaults []string // that have history which this one lacks, by the names under which they can be read
 
+	Former []settings.Machine `json:"-"` // the vault's other machines; only for one that may only read, and so may take over
+
 	Snapshots int
 	Stored    int64 // bytes, before redundancy
 	Sources   []Source
@@ -71,11 +74,11 @@ type Facts struct {
 	Losses          []SuddenLoss
 	Relayed, Relays []string      // operators that depend on relays, and those of the relays
 	Entrance        string        // the operator of the only open node, if it has no host name
+	NotOnPaper      []string      // disks and copies that the printed kit lacks
 	Idle            []resume.Idle // jobs that ran by themselves on a lost machine
 	ExplainedJobs   []string      // whose failure a sudden loss stands for
 	LostVotes       int           // members that have lost their votes
 	LacksQuorum     bool          // for a change
-	NextForVotes    status.Step   // what gives them new ones
 	Unseen          []health.Part // what could not be checked, and so may hide an alarm
 
 	Warnings []messages.Warning // of the library
@@ -151,6 +154,7 @@ type Request struct {
 	Kind              ledger.RequestKind
 	State             ledger.CaseState
 	Attention         bool
+	OwnerVetoes       bool // the kit can stop it, and not only a guardian
 	Snapshots         int
 	Approvals, Vetoes []string
 	Changes           []visit.Change // of an open request for a charter

@@ -12,6 +12,7 @@ import (
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/ledger"
+	"holdfast/recovery/settings"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/failure"
@@ -53,6 +54,9 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 		g.Space = space.OfDisks(ctx, s.Replica.Home.Dir, found.Disks)
 		g.addConcerns(found)
 		g.addLosses(ctx, found)
+		if g.Rights == ledger.Read {
+			g.Former, _ = settings.Read(ctx, s.Catalog, time.Time{}) // setup reports what it cannot read
+		}
 		if v.News != nil {
 			g.News = v.News(ctx, s)
 		}
@@ -97,9 +101,10 @@ func (g *gathering) addData(found health.Facts) {
 func (g *gathering) addConcerns(found health.Facts) {
 	g.Concerns, g.LacksQuorum = found.Concerns(), found.LacksQuorum()
 	g.ExplainedJobs = found.ExplainedJobs()
+	g.NotOnPaper = found.NotOnPaper
 	g.Relayed, g.Relays = found.Relayed()
 	g.Entrance, g.Idle = found.Status.Reach.Entrance, found.Idle
-	g.LostVotes, g.NextForVotes = len(found.Status.Voters.Lost), found.Status.NextForVotes(found.Standing)
+	g.LostVotes = len(found.Status.Voters.Lost)
 	for _, e := range found.Ends {
 		names := &g.Ending
 		switch e.Kind {

@@ -35,6 +35,7 @@ type Docket struct {
 	KeyErr             error    // why that key cannot be read
 	Doubts             []string // in English: why requests may be missing
 	Mail               visit.MailState
+	LacksMailers       bool          // see visit.Visit.LacksMailers
 	Margin             margin.Report // without a level if the page has no line for it
 	Evictions          []holders.End // the earliest first
 }
@@ -48,10 +49,11 @@ type Matter struct {
 	ByOwner           bool
 	Asker, Reason     string
 	Approvals, Vetoes []string
-	Approved          bool     // by this machine's key
-	Overridable       bool     // it removes this guardian, so her veto alone does not end it
-	Unapproved        []string // in English: earlier changes that an approval accepts too
-	Losses            int      // members that report their votes lost
+	Approved          bool      // by this machine's key
+	Overridable       bool      // it removes this guardian, so her veto alone does not end it
+	RetainedUntil     time.Time // before which its backups cannot be deleted, as far as the members show; may be zero
+	Unapproved        []string  // in English: earlier changes that an approval accepts too
+	Losses            int       // members that report their votes lost
 	Next              requests.Next
 	Facts             visit.Facts
 }
@@ -117,7 +119,7 @@ func (g Guarded) Look(ctx context.Context) (Docket, error) {
 		return Docket{}, err
 	}
 	ch := v.Charter()
-	d := Docket{Threshold: int(ch.Threshold), Doubts: heard(), Mail: v.MailState(), Evictions: v.Evictions(ctx)}
+	d := Docket{Threshold: int(ch.Threshold), Doubts: heard(), Mail: v.MailState(), LacksMailers: v.LacksMailers(), Evictions: v.Evictions(ctx)}
 	if !(margin.Vault{Charter: ch}).IsOneStore() {
 		d.Margin = v.Margin(ctx)
 	}
@@ -144,10 +146,22 @@ func (g Guarded) Look(ctx context.Context) (Docket, error) {
 	all := make([]Matter, len(both))
 	for i, f := range v.Facts(ctx, both...) {
 		all[i] = matterOf(both[i], ch, own)
-		all[i].Facts = f
+		all[i].Facts, all[i].RetainedUntil = f, retainedUntil(both[i], f, ch)
 	}
 	d.Open, d.Trash, d.At = all[:len(open)], all[len(open):], time.Now().Round(0)
 	return d, ctx.Err()
+}
+
+// retainedUntil counts the retention from the newest backup or commit that a request would delete.
+func retainedUntil(k requests.Case, f visit.Facts, ch ledger.Charter) time.Time {
+	newest := slices.MaxFunc([]time.Time{f.Going.Last.Time, f.Buckets.Going.Last.Time}, time.Time.Compare)
+	if k.Request.Kind != ledger.RequestRelease || newest.IsZero() {
+		return time.Time{}
+	}
+	if until := newest.Add(ch.Terms().Retention); until.After(time.Now()) {
+		return until
+	}
+	return time.Time{}
 }
 
 func matterOf(k requests.Case, ch ledger.Charter, own ident.PublicKey) Matter {

@@ -6,7 +6,6 @@ import (
 
 	"holdfast/health"
 	"holdfast/health/lossalarm"
-	"holdfast/snapshot"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/oldvault"
@@ -23,12 +22,12 @@ type SuddenLoss struct {
 	Bucket      string
 	OnlyMissing bool // the bucket has newer objects, and has lost only deleted ones
 
-	Host             string
-	Paths            []string
-	Snapshot, Inside string // the ID of that state, and the path in it
-	Rewritten        bool   // files were taken out of that state
-	Newest           string // the ID of the source's newest snapshot
-	OldVault         string // one that may have that state, if this vault lacks it
+	Host      string
+	Paths     []string
+	Snapshot  string // the ID of that state
+	Rewritten bool   // files were taken out of that state
+	Newest    string // the ID of the source's newest snapshot
+	OldVault  string // one that may have that state, if this vault lacks it
 }
 
 // addLosses leaves out what it cannot read: the concern itself is listed all the same.
@@ -48,13 +47,10 @@ func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	for _, l := range losses {
 		one := SuddenLoss{
 			Key: lossalarm.InSource(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Host: l.Newest.Info.Host, Paths: fewPaths(l.Newest.Names()),
-			Inside: "/", Newest: l.Newest.ID(), Rewritten: l.Last.Rewrites() > 0,
+			Newest: l.Newest.ID(), Rewritten: l.Last.Rewrites() > 0,
 		}
 		if len(l.Path) > 0 {
 			one.Paths = []string{string(l.Path)}
-		}
-		if len(l.Path) > 0 && !l.Last.Info.MayBeRelative() {
-			one.Inside = snapshot.PathIn(string(l.Path))
 		}
 		if l.Last.Link.CID.Defined() {
 			one.Before, one.Snapshot = l.Last.When(), l.Last.ID()

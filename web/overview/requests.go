@@ -66,7 +66,8 @@ func (g *gathering) requestOf(k requests.Case, d requests.Deletion) Request {
 	ch := g.s.Replica.Charter()
 	r := Request{
 		ID: k.ID(), Reason: k.Request.Reason, Kind: k.Request.Kind, State: shownState(k), Attention: k.NeedsAttention(), Snapshots: len(k.Request.Targets),
-		Approvals: namesOf(k.Approvals), Vetoes: namesOf(k.Vetoes),
+		OwnerVetoes: k.Request.OwnerVetoes(ch),
+		Approvals:   namesOf(k.Approvals), Vetoes: namesOf(k.Vetoes),
 		Asked: askedAt(k, d), Deleted: d.At, UndoUntil: d.Until, InTrash: d.Unknown || d.Until.After(g.s.Replica.Options.Now()),
 	}
 	if until, cools := k.CoolsUntil(ch); cools && k.State.Open() { // one that has ended may have waited under other rules

@@ -38,9 +38,9 @@ func Follow(ctx context.Context, a *cli.App, p *Published, owner ident.PublicKey
 		a.Warn("%v; the other addresses are tried", err)
 		return nil, nil
 	case errors.Is(err, pointer.ErrForeign):
-		return nil, exit.WithHint(err, exit.Integrity, "it belongs to another vault or was changed; check the name, or give a node's address with --bootstrap")
+		return nil, exit.WithHint(exit.AboutInput(err, "pointer"), exit.Integrity, "it belongs to another vault or was changed; check the name, or give a node's address with --bootstrap")
 	}
-	return nil, exit.WithHint(err, exit.Network, "check the name and this machine's network, or give a node's address with --bootstrap")
+	return nil, exit.WithHint(exit.AboutInput(err, "pointer"), exit.Network, "check the name and this machine's network, or give a node's address with --bootstrap")
 }
 
 // CheckPointer tells of a pointer that was followed before the owner was known, and is not the owner's.
@@ -63,7 +63,7 @@ func PlaceForKit(text string) (string, error) {
 		err = local.CheckPointer(text)
 	}
 	if err != nil {
-		return "", exit.Usagef("--pointer: %w", err)
+		return "", exit.BadValue("pointer", err)
 	}
 	return text, nil
 }

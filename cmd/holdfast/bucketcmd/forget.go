@@ -111,7 +111,7 @@ func forgetBefore(f bucketpast.Forgetting, older string, now time.Time) (before 
 		return before, exit.Usagef("--older-than is needed: a duration such as 30d, or a time")
 	}
 	if before, err = typed.ParsePast(older, now); err != nil {
-		return before, exit.Usagef("--older-than: %w", err)
+		return before, exit.BadValue("older-than", err)
 	}
 	if before.After(now.Add(time.Second)) {
 		return before, exit.Usagef("--older-than: %s is not over yet", typed.FormatTime(before))

@@ -58,7 +58,7 @@ func (r *rewind) read(a *cli.App, arg string) (err error) {
 		return exit.Usagef("with --prefixes, give only the bucket's name: %s", r.name)
 	}
 	if err := r.readPrefixes(a); err != nil {
-		return exit.Usagef("--prefixes: %w", err)
+		return exit.BadValue("prefixes", err)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (r *rewind) readTimes(now time.Time) (err error) {
 		return exit.Usagef("--missing with --reopen needs --until TIME, at which the objects were missing; the rewind has printed it")
 	case r.reopensMissing() && len(r.keys) == 0:
 		if r.MissingAt, err = typed.ParsePast(r.until, now); err != nil {
-			return exit.Usagef("--until: %w", err)
+			return exit.BadValue("until", err)
 		}
 	case r.until != "" || len(r.keys) > 0:
 		return exit.Usagef("--until and --key need --since TIME in place of --to")
@@ -83,7 +83,7 @@ func (r *rewind) readTimes(now time.Time) (err error) {
 		return exit.Usagef("--to is needed: a time, or a duration before now; or --since, to undo only some changes")
 	}
 	if r.To, err = typed.ParsePast(r.to, now); err != nil {
-		return exit.Usagef("--to: %w", err)
+		return exit.BadValue("to", err)
 	}
 	return nil
 }

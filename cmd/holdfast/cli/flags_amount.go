@@ -73,7 +73,7 @@ func (a *App) FlagError(err error) error {
 		a.JSON = true
 	}
 	if errors.Is(err, typed.ErrSize) || errors.Is(err, typed.ErrDuration) {
-		return exit.Usagef("--%s: %v", invalid.GetFlag().Name, invalid.Unwrap())
+		return exit.BadValue(invalid.GetFlag().Name, errors.New(invalid.Unwrap().Error()))
 	}
 	return exit.UsageError(err)
 }

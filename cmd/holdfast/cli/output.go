@@ -159,7 +159,7 @@ func (a *App) Fail(err error) int {
 	isStuck := errors.As(err, &stuck)
 	if a.JSON {
 		a.EmitErr(messages.Failure{
-			Code: e.Exit.Code, Message: e.Message, WaysOn: stuck.Ways, Remedies: e.Hint.Ordered(),
+			Code: e.Exit.Code, Message: e.Message, Input: exit.InputOf(err), WaysOn: stuck.Ways, Remedies: e.Hint.Ordered(),
 			Error: messages.FailureDetail{Code: e.Exit.Name, Class: e.Exit.Class, Hint: hint, Message: e.Message},
 		})
 		return e.Exit.Code

@@ -58,7 +58,8 @@ func (a *App) Addresses(given []string) ([]string, error) {
 		}
 		for _, addr := range strings.Fields(plain) {
 			if p2p.CheckAddress(addr) != nil {
-				return nil, fmt.Errorf("--bootstrap: %w: %q is not a complete node address, such as %s", p2p.ErrConfig, addr, addressForm)
+				incomplete := fmt.Errorf("%w: %q is not a complete node address, such as %s", p2p.ErrConfig, addr, addressForm)
+				return nil, exit.InFlag("bootstrap", incomplete)
 			}
 			out = append(out, addr)
 		}
@@ -76,7 +77,7 @@ func addressLine(text []byte) (addrs []string, is bool, err error) {
 		addrs, err = e.Address()
 	}
 	if err != nil {
-		return nil, true, exit.Usagef("--bootstrap: %w", err)
+		return nil, true, exit.BadValue("bootstrap", err)
 	}
 	return addrs, true, nil
 }
@@ -89,13 +90,13 @@ var hostPort = regexp.MustCompile(`^([\pL\d.-]+|\[[\da-fA-F:.]+\]):\d{1,5}$`)
 func (a *App) ReadAddresses(path string) ([]string, error) {
 	p, err := typed.ReadFile(path, maxList)
 	if err != nil && hostPort.MatchString(path) {
-		return nil, exit.Usagef("--bootstrap: %q lacks the node's key, without which any machine could answer in its place; give a whole address, such as %s, which holdfast node status prints on that node", path, addressForm)
+		return nil, exit.BadValue("bootstrap", fmt.Errorf("%q lacks the node's key, without which any machine could answer in its place; give a whole address, such as %s, which holdfast node status prints on that node", path, addressForm))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, exit.Usagef("--bootstrap: %q is neither an address, such as %s, nor a file", path, addressForm)
+		return nil, exit.BadValue("bootstrap", fmt.Errorf("%q is neither an address, such as %s, nor a file", path, addressForm))
 	}
 	if err != nil {
-		return nil, exit.Usagef("--bootstrap: %w", err)
+		return nil, exit.BadValue("bootstrap", err)
 	}
 	if line, is, err := addressLine(p); is {
 		return line, err
@@ -114,7 +115,7 @@ func (a *App) ReadAddresses(path string) ([]string, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, exit.Usagef("--bootstrap: %s contains no node address, such as %s", path, addressForm)
+		return nil, exit.BadValue("bootstrap", fmt.Errorf("%s contains no node address, such as %s", path, addressForm))
 	}
 	return out, nil
 }
@@ -151,7 +152,7 @@ func words(line string) []string {
 func ReadOperators(path string) ([]ident.PublicKey, error) {
 	p, err := typed.ReadFile(path, maxList)
 	if err != nil {
-		return nil, exit.Usagef("--operators: %w", err)
+		return nil, exit.BadValue("operators", err)
 	}
 	var out []ident.PublicKey
 	for n, line := range typed.Lines(typed.Letter(p)) {
@@ -162,7 +163,7 @@ func ReadOperators(path string) ([]ident.PublicKey, error) {
 				if !strings.HasPrefix(word, "z6Mk") {
 					shown = 16 // it may be a share
 				}
-				return nil, exit.Usagef("--operators: %s: line %d: %.*q is not an operator's public key, such as z6Mk... (holdfast vault show and node status print them)", path, n, shown, word)
+				return nil, exit.BadValue("operators", fmt.Errorf("%s: line %d: %.*q is not an operator's public key, such as z6Mk... (holdfast vault show and node status print them)", path, n, shown, word))
 			}
 			if err == nil && !slices.Contains(out, key) {
 				out = append(out, key)
@@ -170,7 +171,7 @@ func ReadOperators(path string) ([]ident.PublicKey, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, exit.Usagef("--operators: %s names no operator: write one public key per line, or leave the flag out", path)
+		return nil, exit.BadValue("operators", fmt.Errorf("%s names no operator: write one public key per line, or leave the flag out", path))
 	}
 	return out, nil
 }
@@ -182,10 +183,10 @@ func ParseUntil(s string, now time.Time) (time.Time, error) {
 	}
 	until, err := typed.ParseMoment(s, now)
 	if err != nil {
-		return until, exit.Usagef("--until: %w", err)
+		return until, exit.BadValue("until", err)
 	}
 	if !until.After(now) {
-		return until, exit.Usagef("--until: %s is in the past", s)
+		return until, exit.BadValue("until", fmt.Errorf("%s is in the past", s))
 	}
 	return until, nil
 }
@@ -195,9 +196,9 @@ func ParseLife(s string, now time.Time) (time.Duration, error) {
 	end, err := typed.ParseMoment(s, now)
 	switch {
 	case err != nil:
-		return 0, exit.Usagef("--expires: %w", err)
+		return 0, exit.BadValue("expires", err)
 	case end.Before(now):
-		return 0, exit.Usagef("--expires: %s is in the past", s)
+		return 0, exit.BadValue("expires", fmt.Errorf("%s is in the past", s))
 	}
 	return end.Sub(now), nil
 }
@@ -207,10 +208,10 @@ func ParseLife(s string, now time.Time) (time.Duration, error) {
 func ParseQuota(s string) (int64, error) {
 	n, err := ParseSize(s)
 	if err != nil {
-		return 0, exit.Usagef("--quota: %w", err)
+		return 0, exit.BadValue("quota", err)
 	}
 	if n > 0 && n < nodeconfig.MinCapacity && !strings.ContainsFunc(s, unicode.IsLetter) {
-		return 0, exit.Usagef("--quota: %s is in bytes, and less than a node can use: write a unit, such as %sGB", s, strings.TrimSpace(s))
+		return 0, exit.BadValue("quota", fmt.Errorf("%s is in bytes, and less than a node can use: write a unit, such as %sGB", s, strings.TrimSpace(s)))
 	}
 	return n, nil
 }

@@ -29,7 +29,7 @@ func (dropMessage) MessageType() string { return "keep_drop" }
 func (k *keeping) drop(ctx context.Context, s friend.Space) error {
 	after, err := typed.ParsePast(k.dropAfter, k.Clock())
 	if err != nil {
-		return exit.Usagef("--drop-after: %w", err)
+		return exit.BadValue("drop-after", err)
 	}
 	d, err := k.home.PlanDrop(ctx, s, after)
 	if errors.Is(err, friend.ErrNothingStays) {

@@ -154,7 +154,7 @@ func (k *keeping) read(args []string, chosen []action) error {
 	case slices.Contains(args, ""):
 		return exit.Usagef("DIR: %w", cli.ErrEmptyValue)
 	case k.has("name") && typed.Name(k.name) == "":
-		return exit.Usagef("--name: %w", cli.ErrEmptyValue)
+		return exit.BadValue("name", cli.ErrEmptyValue)
 	}
 	k.name = strings.ToLower(typed.Name(k.name))
 	if len(args) > 0 {

@@ -32,7 +32,7 @@ var spaceName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN_-]{0,31}$`)
 func (k *keeping) makeOffer(ctx context.Context) error {
 	offer, err := cli.ParseSize(k.offer)
 	if err != nil {
-		return exit.Usagef("--offer: %w", err)
+		return exit.BadValue("offer", err)
 	}
 	if offer < leastOffer {
 		return exit.Usagef("--offer: %s is less than 1MB; write a size with its unit, such as 500GB", k.offer)

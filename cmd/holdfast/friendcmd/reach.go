@@ -19,13 +19,13 @@ func (k *keeping) changesReach() bool { return k.has("listen", "announce", "host
 func (k *keeping) saveReach() error {
 	listen, err := reach.ParseListen(k.listen)
 	if err != nil {
-		return exit.Usagef("--listen: %w", err)
+		return exit.BadValue("listen", err)
 	}
 	var announce []reach.Endpoint
 	for _, text := range k.announce {
 		at, err := reach.ParseEndpoint(text)
 		if err != nil {
-			return exit.Usagef("--announce: %w", err)
+			return exit.BadValue("announce", err)
 		}
 		announce = append(announce, at)
 	}

@@ -293,7 +293,7 @@ func remindOfCodes(a *cli.App, v *visit.Visit) {
 		a.Say("to be told of requests by %s, enter the code that each has mailed to %s: %v",
 			strings.Join(s.Names(mailrpc.StateCode), ", "), s.Address.To, remedy.Command{"guardian", "mail", "--code", "CODE"})
 	}
-	if s := v.MailState(); v.Charter().Follows() && s.Address.To != "" && s.Writing() < 2 {
+	if v.LacksMailers() {
 		a.Warn("fewer than two operators would mail you about a request, and this vault's operators change by themselves; see: %v", remedy.Command{"guardian", "mail"})
 	}
 }

@@ -105,7 +105,7 @@ func (p *person) losesACopy() {
 	folder := filepath.Join(p.user, "copy")
 	p.must(os.Mkdir(folder, 0o700))
 	p.opens("vault/shop/do/offsite", "Where to keep the copy")
-	p.press("#go", form{"address": "~/copy", "no-locks": "yes", "sure": "yes"}, "The off-site copy is complete")
+	p.press("#go", form{"address": "~/copy"}, "The off-site copy is complete")
 	p.sees("is on this machine's own disk")
 	p.seesNothingGreen("copy-nearby")
 	p.must(os.RemoveAll(folder))

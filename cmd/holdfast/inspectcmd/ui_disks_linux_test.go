@@ -64,7 +64,7 @@ func (p *person) backsUp(text string) {
 
 func (p *person) cannotRead(file string) {
 	p.must(os.WriteFile(file, []byte("anna,3000\n"), 0))
-	p.backsUp("wages.csv: this user has no access")
+	p.backsUp("wages.csv: permission denied")
 	p.sees("Some files could not be read.")
 	p.seesNothingGreen("jobs-unread")
 	p.opens("vault/shop/", "has failed")

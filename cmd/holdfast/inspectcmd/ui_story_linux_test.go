@@ -134,7 +134,7 @@ func (p *person) invites(place int, g *person) {
 		p.Fatalf("the words are %q and %q", his, hers)
 	}
 	p.shoot("setup-guardians")
-	p.pressUntil(row+" [value=verify]", nil, `document.querySelector("`+row+` .mark.good") != null`)
+	p.pressUntil(row+" [value=verify]", nil, `document.querySelector("`+row+` .mark.sound") != null`)
 }
 
 func (p *person) setsUp(times form) {

@@ -103,7 +103,7 @@ func (ch *jobChange) read(c *cobra.Command) error {
 	if ch.Webhook != nil && *ch.Webhook == "-" {
 		text, err := typed.Read(ch.a.In, cli.MaxTyped)
 		if *ch.Webhook = typed.Trim(typed.Text(text)); err != nil || *ch.Webhook == "" {
-			return exit.Usagef("--webhook: %w", cmp.Or(err, cli.ErrEmptyValue))
+			return exit.BadValue("webhook", cmp.Or(err, cli.ErrEmptyValue))
 		}
 	}
 	for _, paths := range [][]string{ch.Add, ch.Remove, ch.WithoutDump} {
@@ -113,7 +113,7 @@ func (ch *jobChange) read(c *cobra.Command) error {
 	}
 	var err error
 	if ch.Exclude, err = setup.Exclusions(ch.Exclude); err != nil {
-		return exit.Usagef("--add-exclude: %w", err)
+		return exit.BadValue("add-exclude", err)
 	}
 	if err := ch.readIgnoreFile(given("ignore-file", typed.Trim)); err != nil {
 		return err
@@ -137,7 +137,7 @@ func (ch *jobChange) readIgnoreFile(name *string) error {
 		ch.IgnoreFile = new("")
 	case name != nil:
 		if err := ignorefile.CheckName(*name); err != nil {
-			return exit.Usagef("--ignore-file: %w", err)
+			return exit.BadValue("ignore-file", err)
 		}
 		ch.IgnoreFile = name
 	}
@@ -169,9 +169,9 @@ func (ch *jobChange) drafts(file, name string) (d [2]jobs.Draft, j [2]jobs.Job, 
 		d[1], j[1], err = ch.Apply(d[0], name, h)
 	}
 	if j[0] = found[0]; errors.Is(err, setup.ErrLogin) {
-		return d, j, exit.WithHint(err, exit.Usage, "add --smtp-password-file FILE")
+		return d, j, exit.WithHint(exit.AboutInput(err, "smtp-password-file"), exit.Usage, "add --smtp-password-file FILE")
 	}
-	return d, j, unchanged(err)
+	return d, j, exit.AboutInput(unchanged(err))
 }
 
 func unchanged(err error) error {
@@ -187,7 +187,7 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 		return err
 	}
 	if err := checkJob(ctx, ch.a, ch.book, j[1]); err != nil {
-		return unchanged(err)
+		return exit.AboutInput(unchanged(err))
 	}
 	ch.warnOfIdleExclusions(j[1])
 	m := messages.ConfigChange{Job: name, File: file, Excluded: []string{}, Untold: []string{}}
@@ -205,7 +205,7 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 	}
 	if m.DryRun = ch.timers.Dry; !m.DryRun && !reflect.DeepEqual(j[0].Notify(), j[1].Notify()) {
 		if m.Untold, err = ch.switchRoutes(ctx, j[0], j[1]); err != nil {
-			return unchanged(err)
+			return exit.AboutInput(unchanged(err))
 		}
 	}
 	if ch.Schedule != "" {

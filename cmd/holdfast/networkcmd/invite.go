@@ -1,6 +1,7 @@
 package networkcmd
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -71,7 +72,7 @@ func termsOf(name string, merchant bool, quota, expires string) (t participants.
 		return t, err
 	}
 	if t.Life <= 0 {
-		return t, exit.Usagef("--expires: %s leaves no time to use the invitation", expires)
+		return t, exit.BadValue("expires", fmt.Errorf("%s leaves no time to use the invitation", expires))
 	}
 	if quota == "" {
 		return t, nil
@@ -80,7 +81,7 @@ func termsOf(name string, merchant bool, quota, expires string) (t participants.
 		return t, exit.Usagef("--quota needs --merchant: operators have no quota")
 	}
 	if t.Quota, err = cli.ParseQuota(quota); err == nil && t.Quota == 0 {
-		err = exit.Usagef("--quota: %s would let the merchant store nothing; for no limit, leave the flag out", quota)
+		err = exit.BadValue("quota", fmt.Errorf("%s would let the merchant store nothing; for no limit, leave the flag out", quota))
 	}
 	return t, err
 }

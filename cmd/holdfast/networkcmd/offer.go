@@ -3,6 +3,7 @@ package networkcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -50,10 +51,10 @@ func (o *offerFlags) read(ctx context.Context, a *cli.App, network string) (offe
 		return offer, exit.WithHint(errors.New("--offer is needed"), exit.Usage, "add the disk space that this machine gives to the others, such as --offer 500GB")
 	}
 	if o.config.Capacity, err = cli.ParseSize(o.size); err != nil {
-		return offer, exit.Usagef("--offer: %w", err)
+		return offer, exit.BadValue("offer", err)
 	}
 	if o.config.Capacity < nodeconfig.MinCapacity {
-		return offer, exit.Usagef("--offer: %s is less than the %s that a node needs; write a size with its unit, such as 500GB", o.size, prose.FormatSize(nodeconfig.MinCapacity))
+		return offer, exit.BadValue("offer", fmt.Errorf("%s is less than the %s that a node needs; write a size with its unit, such as 500GB", o.size, prose.FormatSize(nodeconfig.MinCapacity)))
 	}
 	if o.config.Listen, err = thisnode.Multiaddrs(o.config.Listen); err != nil {
 		return offer, err

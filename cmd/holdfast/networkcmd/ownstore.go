@@ -68,7 +68,7 @@ func (o opening) over(l seats.Layout) (opening, error) {
 		return opening{listen: next.listen}, nil
 	}
 	if err := p2p.CheckRouter(next.router); err != nil {
-		return next, exit.Usagef("--router: %w", err)
+		return next, exit.BadValue("router", err)
 	}
 	return next, nil
 }
@@ -80,7 +80,7 @@ func storeIP(text string) (netip.Addr, error) {
 		at, err = reach.ParseListen(text + "/tcp/0")
 	}
 	if err != nil {
-		return netip.Addr{}, exit.Usagef("--listen: %q is not an IP address, such as 192.168.1.5", text)
+		return netip.Addr{}, exit.BadValue("listen", fmt.Errorf("%q is not an IP address, such as 192.168.1.5", text))
 	}
 	if at.Port() != 0 {
 		return netip.Addr{}, exit.WithHint(fmt.Errorf("--listen: %q has a port, but a store keeps the ports that it has", text), exit.Usage,

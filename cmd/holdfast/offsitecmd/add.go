@@ -79,7 +79,7 @@ func addCommand(a *cli.App) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			add.Address = args[0]
 			if _, err := destination.ParseName(add.Name); err != nil && c.Flags().Changed("name") {
-				return exit.Usagef("--name: %w", err)
+				return exit.BadValue("name", err)
 			}
 			if c.Flags().Changed("limit-upload") {
 				add.Upload = (*int64)(&upload)
@@ -193,13 +193,13 @@ func (a *adding) try(ctx context.Context, c offsite.Config, wanted offsite.Addit
 func (a *adding) addition() (wanted offsite.Addition, err error) {
 	wanted.NoLocks, wanted.Upload, wanted.OverdueAfter, wanted.Name = a.NoLocks, a.Upload, a.OverdueAfter, a.Name
 	if wanted.Address, wanted.Line, err = fromcopy.ReadAddress(a.Address, a.In); err != nil {
-		return wanted, exit.UsageError(err)
+		return wanted, exit.UsageError(exit.AboutInput(err, "ADDRESS"))
 	}
 	switch isFriend := wanted.Address.IsFriend(); {
 	case isFriend && a.NoLocks:
-		return wanted, exit.Usagef("--no-locks cannot be used with a friend, whose machine locks every copy")
+		return wanted, exit.BadValue("no-locks", errors.New("a friend's machine locks every copy"))
 	case !isFriend && a.Name != "":
-		return wanted, exit.WithRemedy(fmt.Errorf("--name is for a copy at a friend, and %s is none", wanted.Address), exit.Usage, remedy.Stepf("to see the copies: %v",
+		return wanted, exit.WithRemedy(exit.InFlag("name", fmt.Errorf("a name is for a copy at a friend, and %s is none", wanted.Address)), exit.Usage, remedy.Stepf("to see the copies: %v",
 			remedy.Command{"offsite", "list"}))
 	case !isFriend && a.calls != callFlags{}:
 		return wanted, exit.Usagef("--listen, --announce, --host-name and --router are for a copy at a friend")
@@ -275,8 +275,10 @@ func checkLeftOut(h local.Home, at remote.Address) error {
 }
 
 func (a *adding) consent(ctx context.Context, t *offsite.Trial) error {
+	flag := "yes"
 	given, question, hint := a.Yes, "add this copy, with locks? [y/N]", "to agree to the locks, add --yes"
 	if !t.Record.Locked {
+		flag = "no-locks"
 		given, question, hint = a.NoLocks, "add this copy without locks? [y/N]", "to accept a copy without locks, add --no-locks"
 	}
 	if t.Unproved != nil {
@@ -287,7 +289,7 @@ func (a *adding) consent(ctx context.Context, t *offsite.Trial) error {
 	}
 	if !a.IsInteractive() {
 		what := prose.Mark(t.Record.Locked, "locks need") + prose.Mark(!t.Record.Locked, "a copy without locks needs")
-		return exit.WithHint(fmt.Errorf("nothing was added: %s your consent", what), exit.Usage, hint)
+		return exit.WithHint(exit.AboutInput(fmt.Errorf("nothing was added: %s your consent", what), flag), exit.Usage, hint)
 	}
 	answer, err := a.AskLine(ctx, question)
 	if err == nil && !isYes(answer) {

@@ -38,14 +38,14 @@ func (f callFlags) config(friend remote.Address) (c reach.Config, err error) {
 		f.listen = at.Addr().String()
 	}
 	if c.Listen, err = reach.ParseListen(f.listen); err != nil {
-		return c, exit.Usagef("--listen: %w", err)
+		return c, exit.BadValue("listen", err)
 	}
 	if f.announce == "" {
 		return c, nil
 	}
 	announced, err := reach.ParseEndpoint(f.announce)
 	if err != nil {
-		return c, exit.Usagef("--announce: %w", err)
+		return c, exit.BadValue("announce", err)
 	}
 	c.Announce = []reach.Endpoint{announced}
 	return c, nil

@@ -119,7 +119,7 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 // settleRestore checks and completes the flags of the restore, for every kind of recovery.
 func (f *recoverFlags) settleRestore(c *cobra.Command) error {
 	if c.Flags().Changed("target") && f.restore.Options.Target == "" {
-		return exit.Usagef("--target: %w", cli.ErrEmptyValue)
+		return exit.BadValue("target", cli.ErrEmptyValue)
 	}
 	f.restore.NeverAsks = true
 	if len(f.plan.accepted) > 0 && f.restore.Options.Target == "" {
@@ -314,7 +314,7 @@ func (f *recoverFlags) readPlace() (err error) {
 		return nil
 	}
 	if f.published.Place, err = pointer.ParsePlace(typed.Plain(f.pointer)); err != nil {
-		return exit.Usagef("--pointer: %w", err)
+		return exit.BadValue("pointer", err)
 	}
 	return nil
 }

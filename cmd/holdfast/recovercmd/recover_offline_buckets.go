@@ -41,7 +41,7 @@ func (f *offlineFlags) checkBucket() (err error) {
 		return exit.Usagef("--at needs --bucket NAME; choose an earlier snapshot from --list with --snapshot")
 	}
 	if f.time, err = typed.ParsePast(f.at, time.Now()); err != nil {
-		return exit.Usagef("--at: %w", err)
+		return exit.BadValue("at", err)
 	}
 	return nil
 }

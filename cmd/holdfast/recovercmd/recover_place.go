@@ -23,7 +23,8 @@ import (
 // This file asks where the data is, if the owner has only the 24 words. Each answer stands for a flag.
 
 func errNoPlace() error {
-	return exit.WithHint(errors.New("the words alone do not say where the data is"), exit.Usage,
+	unplaced := exit.AboutInput(errors.New("the words alone do not say where the data is"), "store", "offsite", "bootstrap")
+	return exit.WithHint(unplaced, exit.Usage,
 		"add --store DIR for a disk of your own store; --offsite ADDRESS for an off-site copy at a friend, in a bucket or on a disk; "+
 			"or --bootstrap ADDRESS for a node of your network")
 }

@@ -48,13 +48,13 @@ func (f recoverFlags) withStoreHint(err error, kit local.Kit) error {
 		return err
 	}
 	if len(f.store) > 0 {
-		return exit.WithRemedy(err, exit.Network, situation.ReadOffline("add --store for each further disk that you have; to read damaged disks as they are", f.store...))
+		return exit.WithRemedy(exit.AboutInput(err, "store"), exit.Network, situation.ReadOffline("add --store for each further disk that you have; to read damaged disks as they are", f.store...))
 	}
 	if len(f.bootstrap) == 0 && errors.Is(err, p2p.ErrUnreachable) && !denial.In(err) {
 		err = silentStoreError{err}
 	}
 	named := prose.Mark(len(kit.Disks) > 0, " (the kit names "+prose.Some(kit.Disks)+")")
-	return exit.WithRemedy(err, exit.Network,
+	return exit.WithRemedy(exit.AboutInput(err, "store", "bootstrap"), exit.Network,
 		remedy.Stepf("this vault began on your own disks: add --store DIR for each one that you have%s", named),
 		remedy.Stepf("add --bootstrap with the line of their %v", remedy.Command{"node", "address"}).When("if friends hold it now"))
 }

@@ -18,7 +18,7 @@ func deriveList(a *cli.App, d *deriver, path string) (err error) {
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			return exit.Usagef("--prefixes: %w", err)
+			return exit.BadValue("prefixes", err)
 		}
 		defer file.Close()
 		in = file
@@ -30,7 +30,7 @@ func deriveList(a *cli.App, d *deriver, path string) (err error) {
 	source := column.NewReplay(in)
 	defer source.Close()
 	if err := list.Each(source, func(_ int, place string) error { _, err := d.derive(place); return err }); err != nil {
-		return exit.Usagef("--prefixes: %w", err)
+		return exit.BadValue("prefixes", err)
 	}
 	list.Warn = nil
 	a.Buffered(func() { err = printDerived(a, d, list, source.Again()) })

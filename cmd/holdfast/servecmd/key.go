@@ -160,7 +160,7 @@ func (f *newKey) key(a *cli.App, name string) (accesskeys.Key, error) {
 	for _, text := range f.allow {
 		r, err := accesskeys.ParseRight(text)
 		if err != nil {
-			return k, exit.Usagef("--allow: %w", err)
+			return k, exit.BadValue("allow", err)
 		}
 		k.Rights = append(k.Rights, r)
 	}
@@ -194,7 +194,7 @@ func readSecret(a *cli.App, path string) (secret string, err error) {
 		secret, err = typed.Secret(data, strings.Fields(secretNames)...)
 	}
 	if err != nil {
-		return "", exit.Usagef("--secret-file: %w", err)
+		return "", exit.BadValue("secret-file", err)
 	}
 	if strings.ContainsAny(strings.TrimRight(secret, "="), " \t=\"'") {
 		a.Warn("--secret-file: the secret has a space, a quote or =; if a name or a comment has become a part of it, " +

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"time"
@@ -78,7 +79,7 @@ func serveS3(a *cli.App, makeVault VaultMaker) *cobra.Command {
 func Disposable(listen string) (func(context.Context, *cli.App) error, error) {
 	p, d := process{stop: time.Second, disposable: true}, s3Door{addressFlags: addressFlags{listen: listen}}
 	if _, err := d.address(); err != nil {
-		return nil, exit.Usagef("--listen: %q is not a loopback address with a port, such as %s", listen, S3Listen)
+		return nil, exit.BadValue("listen", fmt.Errorf("%q is not a loopback address with a port, such as %s", listen, S3Listen))
 	}
 	return func(ctx context.Context, a *cli.App) error { return p.run(ctx, a, &d) }, nil
 }

@@ -104,7 +104,7 @@ func (p *process) checkFlags() error {
 	case p.at != "" && !p.takeOver && !p.readOnly:
 		return exit.Usagef("--at needs --read-only or --take-over")
 	case slices.Contains(p.without, ""):
-		return exit.Usagef("--without: %w", cli.ErrEmptyValue)
+		return exit.BadValue("without", cli.ErrEmptyValue)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 	}
 	if p.at != "" {
 		if c.At, err = typed.ParsePast(p.at, a.Clock()); err != nil {
-			return c, exit.Usagef("--at: %w", err)
+			return c, exit.BadValue("at", err)
 		}
 	}
 	if !p.takeOver {
@@ -141,7 +141,7 @@ func cacheSize(text string) (int64, error) {
 	size, err := typed.ParseSize(cmp.Or(text, "0"))
 	switch {
 	case err != nil:
-		return 0, exit.Usagef("--cache-size: %w", err)
+		return 0, exit.BadValue("cache-size", err)
 	case size == 0:
 		return -1, nil
 	case size < ringfile.MinSize:

@@ -66,7 +66,11 @@ func (s *session) vaultJSON() *messages.NewVault {
 		v.Operators = append(v.Operators, o)
 	}
 	for i, t := range waitingTimes {
-		v.Times = append(v.Times, messages.WaitingTime{Flag: t.flag, Value: s.plan.Times[i], Seconds: int64(s.plan.Span(i) / time.Second), Meaning: t.meaning})
+		one := messages.WaitingTime{Flag: t.flag, Value: s.plan.Times[i], Seconds: int64(s.plan.Span(i) / time.Second), Meaning: t.meaning}
+		if !s.allowsShortTimes() {
+			one.LeastSeconds = int64(t.within.Least / time.Second)
+		}
+		v.Times = append(v.Times, one)
 	}
 	for _, p := range s.plan.People {
 		v.Guardians = append(v.Guardians, messages.Guardian{Name: p.Name, Key: p.Key.String()})

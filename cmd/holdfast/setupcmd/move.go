@@ -237,7 +237,7 @@ func (m *mover) choose() (err error) {
 		m.move.BucketsAt = time.Time{}
 	default:
 		if m.move.BucketsAt, err = typed.ParsePast(m.at, m.session.Clock()); err != nil {
-			return exit.Usagef("--buckets-at: %w", err)
+			return exit.BadValue("buckets-at", err)
 		}
 	}
 	return nil

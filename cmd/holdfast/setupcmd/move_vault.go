@@ -41,14 +41,14 @@ func (m *mover) rulesFor(s move.Survey) (limit time.Duration, err error) {
 	move.InheritTimes(m.plan, s.Charter)
 	for i, t := range waitingTimes {
 		if _, err := t.within.Parse(m.plan.Times[i], true); err != nil { // newVault applies the lower bound
-			return 0, exit.Usagef("--%s: %w", t.flag, err)
+			return 0, exit.BadValue(t.flag, err)
 		}
 	}
 	if m.strict == "" {
 		return move.Rules(s.Charter).StrictHolds, nil
 	}
 	if limit, err = cli.ParseSpan(m.strict); err != nil {
-		return 0, exit.Usagef("--strict-holds: %w", err)
+		return 0, exit.BadValue("strict-holds", err)
 	}
 	return limit, nil
 }
@@ -146,7 +146,7 @@ func (m *mover) keepGuardians(ctx context.Context, old move.OldGuardians) error 
 		return err
 	}
 	if err := m.plan.CheckGuardians(); err != nil && !m.session.puts(setup.AskGuardians) {
-		return exit.Usagef("--guardian: %w", err)
+		return exit.BadValue("guardian", err)
 	}
 	return m.session.settleGuardians(ctx)
 }

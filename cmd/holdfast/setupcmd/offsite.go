@@ -54,11 +54,11 @@ func (f *offsiteFlags) check(churns bool) error {
 	}
 	address, line, err := fromcopy.ReadAddress(f.address, nil)
 	if err != nil {
-		return exit.Usagef("--%s: %w", offsiteFlag, err)
+		return exit.BadValue(offsiteFlag, err)
 	}
 	if address.IsFriend() && f.keyFile != "" && f.keyFile != "-" {
 		if line, err = fromcopy.LineFor(address, f.keyFile, nil); err != nil {
-			return exit.Usagef("--%s: %w", offsiteKeyFlag, err)
+			return exit.BadValue(offsiteKeyFlag, err)
 		}
 	}
 	f.line = cmp.Or(line.Text, f.line)

@@ -97,14 +97,14 @@ func (s *session) checkFlags(ctx context.Context) error {
 // readExclusions checks --ignore-file and --exclude, and makes the patterns mean the same in a job as in this folder.
 func (s *session) readExclusions() (err error) {
 	if err := ignorefile.CheckName(s.plan.IgnoreFile); err != nil && s.plan.IgnoreFile != "" {
-		return exit.Usagef("--ignore-file: %w", err)
+		return exit.BadValue("ignore-file", err)
 	}
 	if s.plan.Exclude, err = setup.Exclusions(s.plan.Exclude); err != nil {
-		return exit.Usagef("--exclude: %w", err)
+		return exit.BadValue("exclude", err)
 	}
 	for _, path := range s.plan.Sources.Paths {
 		if slices.Contains(s.plan.Exclude, path) || slices.Contains(s.plan.Exclude, filepath.Base(path)) {
-			return exit.Usagef("--exclude: it would leave out all of %s", path)
+			return exit.BadValue("exclude", fmt.Errorf("it would leave out all of %s", path))
 		}
 	}
 	return nil
@@ -156,7 +156,7 @@ func (s *session) refused(err error) error {
 			remedy.Stepf("add --phrase-file KIT to go on backing up into it"),
 			remedy.Stepf("%v carries everything into a new vault", remedy.Command{"vault", "move"}).When("if the kit is lost"))
 	case setup.BadName:
-		return exit.Usagef("--name: %w", r.Err)
+		return exit.BadValue("name", r.Err)
 	case setup.Unfinished:
 		return s.unfinished(r.Err)
 	case setup.NotRestored:
@@ -166,7 +166,7 @@ func (s *session) refused(err error) error {
 	case setup.OperatorAway:
 		return exit.WithHint(r.Err, exit.Network, "run the command again when it can, or leave out its --operator")
 	case setup.FewOperators:
-		return exit.WithHint(r.Err, exit.Network, awaitOperators+"; --allow-few-operators accepts less protection")
+		return exit.WithHint(exit.AboutInput(r.Err, "allow-few-operators"), exit.Network, awaitOperators+"; --allow-few-operators accepts less protection")
 	case setup.TooFewOperators:
 		return exit.WithHint(r.Err, exit.Network, awaitOperators)
 	case setup.BadConfig:

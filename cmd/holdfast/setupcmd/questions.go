@@ -51,7 +51,7 @@ func (s *installer) decide(ctx context.Context) error {
 	if s.plan.Start == setup.StartNew {
 		named := !s.session.puts(setup.AskGuardians) || s.plan.Threshold < 2 // or else the dialogue names them, and checks
 		if err := s.plan.CheckGuardians(); err != nil && named {
-			return exit.Usagef("--guardian: %w", err)
+			return exit.BadValue("guardian", err)
 		}
 	}
 	if s.plan.Start == setup.StartNew && !s.plan.OnStore() {

@@ -48,7 +48,7 @@ type resumer struct {
 func (s *resumer) readResumeFlags() (err error) {
 	if s.session.from.AsOf != "" && s.session.from.Address == "" { // a move from a copy reads the flag itself
 		if s.plan.AsOf, err = typed.ParsePast(s.session.from.AsOf, s.session.Clock()); err != nil {
-			return exit.Usagef("--as-of: %w", err)
+			return exit.BadValue("as-of", err)
 		}
 		s.session.from.AsOf = ""
 	}

@@ -129,13 +129,13 @@ func (s *resumer) resumeCopy(ctx context.Context, old settings.Copy) error {
 	if old.Upload > 0 {
 		o.Upload = new(int64)
 		if err := (*cli.LineRate)(o.Upload).Set(fmt.Sprintf("%dB", old.Upload)); err != nil {
-			return exit.Usagef("--limit-upload: %w", err)
+			return exit.BadValue("limit-upload", err)
 		}
 	}
 	if old.OverdueAfter > 0 {
 		o.OverdueAfter = new(time.Duration)
 		if err := (*cli.Span)(o.OverdueAfter).Set(fmt.Sprintf("%ds", old.OverdueAfter)); err != nil {
-			return exit.Usagef("--overdue-after: %w", err)
+			return exit.BadValue("overdue-after", err)
 		}
 	}
 	return s.session.addCopy(ctx, o)

@@ -76,22 +76,26 @@ func (l *strictLimit) Set(text string) error {
 // checkTime refuses a value that a new vault cannot have. The lower bound applies once it is known that a vault will be
 // made, and in which network. A vault that exists takes no time from the flags.
 func (s *session) checkTime(t waitingTime, text string) error {
+	_, err := t.within.Parse(text, s.allowsShortTimes())
+	return err
+}
+
+func (s *session) allowsShortTimes() bool {
 	isInStore := s.plan.OnStore() || len(s.plan.Store) > 0
 	isUnknown := s.plan.Offer.Network == "" && !isInStore
 	hasNoLeast := isUnknown || vaultcmd.AllowsShortTimes(s.plan.Offer.Network)
-	_, err := t.within.Parse(text, hasNoLeast || s.plan.Start != setup.StartNew)
-	return err
+	return hasNoLeast || s.plan.Start != setup.StartNew
 }
 
 func (s *session) checkTimes() error {
 	for i, t := range waitingTimes {
 		if err := s.checkTime(t, s.plan.Times[i]); err != nil {
-			return exit.Usagef("--%s: %w", t.flag, err)
+			return exit.BadValue(t.flag, err)
 		}
 	}
 	if f := s.plan.Following; f.Consent == charters.Given && s.plan.Offer.Network != "" {
 		if err := ledger.CheckAbsence(s.plan.Offer.Network, f.After); err != nil {
-			return exit.Usagef("--absent-after: %w", err)
+			return exit.BadValue("absent-after", err)
 		}
 	}
 	return nil

@@ -41,7 +41,7 @@ func (f createFlags) checkTimes(allowsShort bool) error {
 		{"strict-holds", f.strictHolds, TimeRange{Most: ledger.MostStrictHolds}},
 	} {
 		if _, err := t.within.Parse(t.text, allowsShort); err != nil && t.text != "" {
-			return exit.Usagef("--%s: %w", t.flag, err)
+			return exit.BadValue(t.flag, err)
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func signPointer(ctx context.Context, a *cli.App, phrase string, given []string)
 		}
 		p, err := pointer.Sign(kit.Entropy.OwnerKey(), addrs, a.Options().WithDefaults().Now())
 		if err != nil {
-			err = exit.Usagef("--address: %w", err)
+			err = exit.BadValue("address", err)
 		}
 		return p, err
 	}

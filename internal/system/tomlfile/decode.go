@@ -81,7 +81,7 @@ func withAdvice(err error, text string) error {
 	before := text[:min(max(syntax.Position.Start+syntax.Position.Len, 0), len(text))]
 	line := before[strings.LastIndexByte(strings.TrimRight(before, "\n"), '\n')+1:]
 	if strings.Contains(syntax.Message, `'\`) && strings.Contains(line, `\`) || strings.Contains(line, `\"`) {
-		return fmt.Errorf("line %d: %s: %w", syntax.Position.Line, syntax.Message, ErrBackslash)
+		return lineError{syntax.Position.Line, fmt.Errorf("%s: %w", syntax.Message, ErrBackslash)}
 	}
 	return err
 }

@@ -18,7 +18,7 @@ func scan(text string) error {
 		case '"', '\'':
 			body, length := cutString(text[i:])
 			if text[i] == '"' && losesBackslash(body) {
-				return fmt.Errorf("line %d: %w", lineAt(text, i), ErrBackslash)
+				return lineError{lineAt(text, i), ErrBackslash}
 			}
 			i += length - 1
 		case '[', '{':
@@ -31,7 +31,7 @@ func scan(text string) error {
 			dots = 0
 		}
 		if depth > maxDepth || dots >= maxDepth {
-			return fmt.Errorf("line %d: %w: keys and brackets may be nested %d deep", lineAt(text, i), ErrLimit, maxDepth)
+			return lineError{lineAt(text, i), fmt.Errorf("%w: keys and brackets may be nested %d deep", ErrLimit, maxDepth)}
 		}
 	}
 	return nil

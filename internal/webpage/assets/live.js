@@ -102,6 +102,16 @@
     await refresh();
   });
 
+  // Enter presses a form's chief button, and not its first, except in a field that has a button of its own.
+  document.addEventListener("keydown", (event) => {
+    const field = event.target;
+    if (event.key !== "Enter" || event.isComposing || !field.matches("input") || field.closest(".search")) return;
+    const chief = field.form?.querySelector("button.chief");
+    if (!chief) return;
+    event.preventDefault();
+    chief.click();
+  });
+
   for (const [event, now] of [["pointerdown", true], ["pointerup", false], ["pointercancel", false]])
     document.addEventListener(event, () => { pressing = now; }, { capture: true });
   for (const [event, now] of [["keydown", true], ["keyup", false]])

@@ -45,14 +45,13 @@ func (h *handler) content(ctx context.Context, e tree.Entry) *io.SectionReader {
 	}), 0, e.Node.Size)
 }
 
-func (h *handler) download(w http.ResponseWriter, r *http.Request, e tree.Entry) {
+func (h *handler) download(w http.ResponseWriter, r *http.Request, e tree.Entry) error {
 	if strings.Contains(r.Header.Get("Range"), ",") { // net/http would read in another goroutine
 		r.Header.Del("Range")
 	}
 	if r.Method == http.MethodGet && r.Header.Get("Range") == "" && e.Node.Size > 0 {
 		if _, err := h.t.Open(e).ReadAt(r.Context(), make([]byte, 1), 0); err != nil {
-			refuse(w, err) // the reason can still be told
-			return
+			return err // the reason can still be told
 		}
 	}
 	attach(w, e.Name, opaque)
@@ -64,6 +63,7 @@ func (h *handler) download(w http.ResponseWriter, r *http.Request, e tree.Entry)
 	if body.Flush() != nil {
 		abort()
 	}
+	return nil
 }
 
 // buffered sends a body in larger writes than net/http makes.

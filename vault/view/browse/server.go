@@ -87,20 +87,24 @@ func (h *handler) get(w http.ResponseWriter, r *http.Request, at string) {
 	case e.IsDir() && !r.URL.Query().Has("zip"):
 		h.show(w, r, e)
 	default:
-		Send(w, r, h.t, e)
+		if err := Send(w, r, h.t, e); err != nil {
+			refuse(w, err)
+		}
 	}
 }
 
-// Send answers with a file, or with a folder as a zip. A browser saves it, and never runs it.
-func Send(w http.ResponseWriter, r *http.Request, t *tree.Tree, e tree.Entry) {
-	switch h := (&handler{t: t}); {
-	case !isOffered(e):
+// Send answers with a file, or with a folder as a zip. A browser saves it, and never runs it. If the data cannot be
+// read before the first byte is sent, Send writes nothing and returns the error.
+func Send(w http.ResponseWriter, r *http.Request, t *tree.Tree, e tree.Entry) error {
+	if !isOffered(e) {
 		http.Error(w, "links and special files cannot be downloaded; use holdfast restore", http.StatusNotFound)
-	case e.IsDir():
-		h.zip(w, r, e)
-	default:
-		h.download(w, r, e)
+		return nil
 	}
+	h := &handler{t: t}
+	if e.IsDir() {
+		return h.zip(w, r, e)
+	}
+	return h.download(w, r, e)
 }
 
 func refuse(w http.ResponseWriter, err error) {

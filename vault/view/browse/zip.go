@@ -21,10 +21,10 @@ const (
 var errLargeZip = errors.New("this folder has too many files for a zip; use holdfast restore or holdfast dump")
 
 // zip sends a folder, uncompressed. It walks the folder first, while a refusal can still be explained.
-func (h *handler) zip(w http.ResponseWriter, r *http.Request, dir tree.Entry) {
+func (h *handler) zip(w http.ResponseWriter, r *http.Request, dir tree.Entry) error {
 	if dir.Snapshot == nil {
 		http.Error(w, "choose a snapshot first", http.StatusBadRequest)
-		return
+		return nil
 	}
 	ctx, room := r.Context(), zipRoom
 	top, _ := snapshot.ZipName(strings.ReplaceAll(dir.Name, ":", "%3A"), func(string) (bool, error) { return false, nil })
@@ -36,16 +36,16 @@ func (h *handler) zip(w http.ResponseWriter, r *http.Request, dir tree.Entry) {
 	})
 	if errors.Is(err, errLargeZip) {
 		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
-		return
+		return nil
 	}
 	if err != nil {
-		refuse(w, err)
-		return
+		return err
 	}
 	attach(w, dir.Name+".zip", "application/zip")
 	if r.Method != http.MethodHead && h.writeZip(ctx, zip.NewWriter(w), dir, top) != nil {
 		abort()
 	}
+	return nil
 }
 
 func (h *handler) walk(ctx context.Context, e tree.Entry, name string, visit func(string, tree.Entry) error) error {
