@@ -58,7 +58,7 @@ func eventually(s *shoptest.Shop, holds func() (bool, string)) {
 }
 
 // open runs ui with a browser that only notes its arguments, and follows the file that it is given.
-func open(s *shoptest.Shop) tab {
+func open(s *shoptest.Shop, flags ...string) tab {
 	bin := s.TempDir()
 	noted := filepath.Join(bin, "arguments")
 	s.Must(os.WriteFile(filepath.Join(bin, "xdg-open"), fmt.Appendf(nil, "#!/bin/sh\necho \"$@\" > %q\n", noted), 0o700))
@@ -67,7 +67,7 @@ func open(s *shoptest.Shop) tab {
 	a, out, errs := clitest.New()
 	var running sync.WaitGroup
 	code, file := 0, []byte(nil)
-	running.Go(func() { code = root.Execute(ctx, []string{"ui", "--dir", bin}, a) })
+	running.Go(func() { code = root.Execute(ctx, append([]string{"ui", "--dir", bin}, flags...), a) })
 	s.Cleanup(func() { cancel(); running.Wait() })
 	eventually(s, func() (bool, string) {
 		file, _ = os.ReadFile(noted)

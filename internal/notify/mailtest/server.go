@@ -1,5 +1,5 @@
 // Package mailtest is a mail server on loopback for tests of what nodes write. It keeps letters in memory and
-// delivers none. The tests of encryption and login have their own server in package notify.
+// delivers none. The tests of each method of encryption and login have their own server in package notify.
 package mailtest
 
 import (
@@ -24,6 +24,7 @@ const patience = 3 * time.Minute
 // Server accepts mail for any address until its test ends. It is safe for concurrent use.
 type Server struct {
 	listener net.Listener
+	login    *login // nil if the server takes mail from any client
 
 	mu           sync.Mutex
 	changed      chan struct{} // closed and replaced after each change
@@ -33,24 +34,28 @@ type Server struct {
 }
 
 // Start starts a server.
-func Start(t testing.TB) *Server {
+func Start(t testing.TB) *Server { return Serve(t, listen(t)) }
+
+func listen(t testing.TB) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Serve(t, l)
+	return l
 }
 
 // Serve starts a server on a listener, which it closes.
-func Serve(t testing.TB, l net.Listener) *Server {
-	s := &Server{listener: l, changed: make(chan struct{}), letters: map[string][]notify.Letter{}, failures: map[string]int{}}
+func Serve(t testing.TB, l net.Listener) *Server { return serve(t, l, nil) }
+
+func serve(t testing.TB, l net.Listener, needed *login) *Server {
+	s := &Server{listener: l, login: needed, changed: make(chan struct{}), letters: map[string][]notify.Letter{}, failures: map[string]int{}}
 	var group sync.WaitGroup
 	ended := make(chan struct{})
 	group.Go(func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			group.Go(func() { <-ended; conn.Close() })
-			group.Go(func() { defer conn.Close(); s.talk(textproto.NewConn(conn)) })
+			group.Go(func() { defer conn.Close(); s.talk(conn) })
 		}
 	})
 	t.Cleanup(func() { l.Close(); close(ended); group.Wait() })
@@ -133,9 +138,17 @@ func (s *Server) until(holds func() bool) bool {
 	}
 }
 
-func (s *Server) talk(c *textproto.Conn) {
+func (s *Server) talk(conn net.Conn) {
+	c, reply := textproto.NewConn(conn), "220 ready"
+	if s.login != nil {
+		var isAdmitted bool
+		if c, isAdmitted = s.login.admit(conn); !isAdmitted {
+			return
+		}
+		reply = "235 welcome"
+	}
 	var to string
-	for reply := "220 ready"; c.PrintfLine("%s", reply) == nil; {
+	for c.PrintfLine("%s", reply) == nil {
 		line, err := c.ReadLine()
 		switch verb, rest, _ := strings.Cut(line, " "); {
 		case err != nil:
