@@ -28,7 +28,7 @@ func (f Facts) planWhileFollowing(s status.Step) remedy.Plan {
 		text := "the operators give its vote to a newcomer after " + prose.FormatSpan(f.Charter.AbsentAfter())
 		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + text)}
 	case status.StepAddServer:
-		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + "the operators invite and admit a newcomer that takes over its shards")}
+		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + "the operators invite and admit a newcomer that takes over its data")}
 	case status.StepRenewVotes:
 		return remedy.Plan{byOperators("the operators give a rebuilt server its vote again once they have admitted it")}
 	case status.StepFinishChange:

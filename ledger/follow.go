@@ -111,7 +111,7 @@ func (c Charter) checkCandidates() error {
 	return nil
 }
 
-// checkNoNewCandidates holds that the owner's key brings in nobody whom the members would give a vote.
+// checkNoNewCandidates holds that the owner's key brings in no operator to whom the members would give a vote.
 //
 // SPEC: a successor that the owner signs has no new one
 func checkNoNewCandidates(prev, next Charter) error {

@@ -44,7 +44,7 @@ func (c Charter) Unready(version int64, confirmations []Confirmation) []Guardian
 }
 
 // CheckGuardiansRead refuses an upgrade to version 3 unless each guardian's verified confirmation shows that
-// she can read it. No waiting time replaces that: whoever cannot read cannot veto.
+// she can read it. No waiting time replaces that: a guardian who cannot read cannot veto.
 //
 // SPEC: Members accept a request, freeze or vote for an upgrade to version 3 only if they have each guardian's
 // confirmation with reads of at least 3.

@@ -44,7 +44,7 @@ type stoppedError struct {
 }
 
 func (e stoppedError) Error() string {
-	return fmt.Sprintf("the vault has stopped: it needs %d of its %d members, and gets no answer from %s", e.voters.Quorum, e.voters.Members, prose.Some(e.silent))
+	return fmt.Sprintf("the vault has stopped: it needs %d of its %d operators, and gets no answer from %s", e.voters.Quorum, e.voters.Members, prose.Some(e.silent))
 }
 
 func (e stoppedError) Unwrap() error { return e.cause }

@@ -228,7 +228,7 @@ func (w WaysOn) Write(printf func(format string, args ...any)) {
 	} else if len(w.silent) > 0 {
 		paragraph("", "If "+w.gone()+", these are the ways on:")
 	} else {
-		paragraph("", "Too few members of the vault have their votes for a backup. The ways on:")
+		paragraph("", "Too few operators of the vault have their votes for a backup. The ways on:")
 	}
 	for _, one := range w.Ways {
 		paragraph("  ", one.Text)

@@ -46,7 +46,7 @@ func FollowText(c ledger.Charter) string {
 	if !c.Follows() {
 		return "the vault does not follow its operators: only the kit changes them"
 	}
-	return "the vault follows its operators: they admit newcomers, and replace a member that is absent for " + prose.FormatSpan(c.AbsentAfter())
+	return "the vault follows its operators: they admit newcomers, and replace an operator that is absent for " + prose.FormatSpan(c.AbsentAfter())
 }
 
 // TrustText says whom the owner trusts by a consent. It is empty if there is none.
@@ -54,6 +54,6 @@ func TrustText(f ledger.Follow) string {
 	if f == (ledger.Follow{}) {
 		return ""
 	}
-	return "You trust these operators, and those whom two thirds of them admit later, to keep the vault and to replace a member that is absent for " +
+	return "You trust these operators, and those whom two thirds of them admit later, to keep the vault and to replace an operator that is absent for " +
 		prose.SpanOfSeconds(f.AbsentAfter) + "; none of them can read it."
 }

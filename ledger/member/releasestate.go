@@ -254,7 +254,8 @@ func (s releaseState) isLimited() bool { return s.Limit > 0 && s.UndoUnder.IsZer
 
 // mayBeUndone reports whether a release is in the trash, or its undo has begun and its trash time still runs.
 func (s releaseState) mayBeUndone(now int64) bool {
-	return s.certified() && !s.void() && !s.Closed && now < s.Until
+	isInForce := s.certified() && !s.void()
+	return isInForce && !s.Closed && now < s.Until
 }
 
 // isUndated reports whether the trash time starts only once the clock is trusted.

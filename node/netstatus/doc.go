@@ -1,3 +1,3 @@
 // Package netstatus has the verdict on a network, which network status and the pages share. It asks
-// nobody, and stands on census and backupwatch.
+// no node, and stands on census and backupwatch.
 package netstatus

@@ -207,7 +207,7 @@ func (d *drive) certified(ctx context.Context) (e ledger.Entry, link ledger.Link
 	return e, link, err == nil && e.Kind.Succeeds() && e.Charter == d.charter.CID(), err
 }
 
-// completeCertified brings a successor into force that lacks only its acks, whoever has proposed it.
+// completeCertified brings a successor into force that lacks only its acks, also one that another member has proposed.
 func (d *drive) completeCertified(ctx context.Context) (done bool, err error) {
 	_, link, succeeds, err := d.certified(ctx)
 	if !succeeds {

@@ -296,7 +296,8 @@ func (drv Driver) fetchStart(ctx context.Context, m ledger.Member, l ledger.Lane
 	// Members keep no rival above MaxAttempt, nor one below the head.
 	rival := l.Height == head && c.Attempt <= ledger.MaxAttempt
 	fits := drv.has(l) || rival
-	if link.Cert.IsZero() || link.Body == nil || c.Attempt < l.Attempt || !placed || !fits {
+	isProven := !link.Cert.IsZero() && link.Body != nil && c.Attempt >= l.Attempt
+	if !isProven || !placed || !fits {
 		return ledger.Link{}, fmt.Errorf("freeze of %s: %w", m.Name, poll.ErrFork)
 	}
 	return link, nil

@@ -84,7 +84,9 @@ type Circle struct {
 func (a Admissions) valid() bool {
 	servers := slices.Clone(a.Admitted)
 	for _, c := range a.Circles {
-		if c.Quorum < 1 || c.Quorum > ledger.MaxMembers || c.Vaults < 1 || c.Vaults > maxAdmissions {
+		isQuorum := c.Quorum >= 1 && c.Quorum <= ledger.MaxMembers
+		isCount := c.Vaults >= 1 && c.Vaults <= maxAdmissions
+		if !isQuorum || !isCount {
 			return false
 		}
 		servers = append(servers, slices.Concat(c.Endorsers, c.Candidates)...)

@@ -107,5 +107,6 @@ type Backups struct {
 
 func (a About) valid() bool {
 	isShort := max(len(a.Version), len(a.Reach), len(a.Through)) <= maxText && len(a.Absent) <= MaxAbsent
-	return isShort && a.Offered >= 0 && a.Used >= 0 && a.Shut <= a.Vaults
+	hasSizes := a.Offered >= 0 && a.Used >= 0
+	return isShort && hasSizes && a.Shut <= a.Vaults
 }

@@ -17,7 +17,7 @@ const (
 // What can go wrong between a device and the members.
 var (
 	ErrNetwork  = errkind.New(errkind.Network, "network out of reach")
-	ErrNoQuorum = errkind.New(errkind.Network, "too few members of the vault answered")
+	ErrNoQuorum = errkind.New(errkind.Network, "too few of the vault's operators answered")
 	ErrFork     = errkind.New(errkind.Integrity, "an operator sent data that contradicts the vault's history")
 )
 

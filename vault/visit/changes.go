@@ -45,7 +45,7 @@ const (
 
 // IsOff reports whether a value turns the changed rule off.
 func (c Change) IsOff(v Value) bool {
-	canBeOff := c.Unit == Switch || c.Rule == RuleExpiryAfter || c.Rule == RuleStrictHolds || c.Rule == RuleAbsentAfter
+	canBeOff := c.Unit == Switch || slices.Contains([]Rule{RuleExpiryAfter, RuleStrictHolds, RuleAbsentAfter}, c.Rule)
 	return canBeOff && v.Number == 0
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // carryRefusals adds to a consent the operators that the owner has left out or declined until now. In an open
-// network nobody knows who could have been chosen.
+// network no list says who could have been chosen.
 func carryRefusals(ctx context.Context, s *vault.Session, c *charters.Change) error {
 	if c.Following.Consent != charters.Given || s.Replica.Charter().Follows() {
 		return nil

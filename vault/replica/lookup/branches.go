@@ -23,7 +23,7 @@ import (
 // SPEC: A reader that finds two final chains of such a vault lists both, and reads and writes nothing until a person names a current operator.
 
 // ErrTwoChains says that nodes prove different charters, of which this machine has verified neither before.
-var ErrTwoChains = errkind.New(errkind.Integrity, "the vault has two histories of its rules, and former members may have forged one")
+var ErrTwoChains = errkind.New(errkind.Integrity, "the vault has two histories of its rules, and former operators may have forged one")
 
 // Choice is what decides between chains.
 type Choice struct {
