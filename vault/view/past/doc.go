@@ -1,4 +1,4 @@
-// Package past answers questions across snapshots: where a file is, which versions it had, what changed,
+// Package past answers questions across snapshots: where a file is, which versions it had, what changed or has gone,
 // and what takes space. It reads tree objects only, never file content, and does not choose snapshots or
 // print. It stands on vault/catalog and snapshot.
 //

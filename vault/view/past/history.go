@@ -129,14 +129,6 @@ func (h *historian) same(ctx context.Context, path string, snaps [2]*catalog.Sna
 	return ctx.Err() == nil
 }
 
-// showsDeletion reports whether a path that a snapshot lacks did not exist, as opposed to being
-// excluded, unreadable or not reached yet.
-func showsDeletion(s catalog.Snapshot, path string) bool {
-	missing, more := s.Info.Missing()
-	return s.Holds(path) && !s.Info.Partial && !more &&
-		!slices.ContainsFunc(missing, func(p string) bool { return within(path, p) })
-}
-
 type lookup struct {
 	folder seal.ChunkID
 	name   string
@@ -156,7 +148,7 @@ func (l *lookups) stateIn(ctx context.Context, r Reader, s catalog.Snapshot, pat
 		if n, err = l.find(ctx, t, path); err != nil {
 			t.fail(ctx, path, err)
 		} else if n == nil {
-			known = showsDeletion(s, path) && (!s.Info.MayBeRelative() || l.hasSource(ctx, t, path))
+			known = witnessOf(&s).showsDeletion(path) && (!s.Info.MayBeRelative() || l.hasSource(ctx, t, path))
 		} else {
 			known = n.Type != snapshot.Dir || !s.Info.Partial // a checkpoint has whole files, but not whole folders
 		}
