@@ -2,6 +2,7 @@ package inspectcmd
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -23,17 +24,22 @@ type findFlags struct {
 	style               nodeStyle
 	query               past.Query
 	ignoreCase, reverse bool
+	deleted             bool
+	target              string
 }
 
 func FindCommand(a *cli.App, remains Remains) *cobra.Command {
 	var f findFlags
 	c := &cobra.Command{
-		Use: "find PATTERN...", Short: "search all snapshots for files by name, time and size",
+		Use: "find [PATTERN...]", Short: "search all snapshots for files, also for deleted ones",
 		Long: "Searches the snapshots, newest first, and prints each match as SNAP:PATH, which restore and dump take.\n" +
 			"Patterns are those of backup --exclude: a name matches at any depth, a leading slash starts at the\n" +
 			"root, ** spans folders, and a folder brings its content. Quote them, or the shell expands them.\n" +
-			"A name also matches as it is shown, with its brackets and accents.",
+			"A name also matches as it is shown, with its brackets and accents.\n\n" +
+			"With --deleted it lists the files that have gone in the last 30 days, or from --since on, with the time of the\n" +
+			"first backup that lacks each. PATTERN is then optional. What a backup has only left out does not count.",
 		Example: "  holdfast find 'invoice*.pdf' --modified 2026-03 --unique\n  holdfast find '*' --min-size 1GB --snapshot latest --long\n" +
+			"  holdfast find --deleted /srv/shop --target /tmp/back\n" +
 			"  holdfast find 'invoice*.pdf' --offsite /media/usb-monday --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.read(args); err != nil {
@@ -41,6 +47,9 @@ func FindCommand(a *cli.App, remains Remains) *cobra.Command {
 			}
 			return remains.Read(c, func(ctx context.Context, found Found) error {
 				ask := func(q *inquiry) error { return q.find(ctx, f) }
+				if f.deleted {
+					ask = func(q *inquiry) error { return q.findDeleted(ctx, f) }
+				}
 				if found != nil {
 					return inquireOf(ctx, a, found, ask)
 				}
@@ -55,6 +64,8 @@ func FindCommand(a *cli.App, remains Remains) *cobra.Command {
 	fl.StringArrayVarP(&f.refs, "snapshot", "s", nil, "search only this snapshot; may be repeated")
 	fl.BoolVarP(&f.ignoreCase, "ignore-case", "i", false, "ignore case in patterns")
 	fl.BoolVarP(&f.reverse, "reverse", "R", false, "begin with the oldest snapshot")
+	fl.BoolVar(&f.deleted, "deleted", false, "list the files that have gone, each in its last snapshot")
+	fl.StringVarP(&f.target, "target", "t", "", "with --deleted: write them all into this new `folder`")
 	fl.BoolVar(&f.query.Unique, "unique", false, "show each version of a path only once")
 	fl.VarP(&periodFlag{first: &m.First}, "oldest", "O", "only entries modified from this time on")
 	fl.VarP(&periodFlag{last: &m.Last}, "newest", "N", "only entries modified up to the end of this time")
@@ -62,6 +73,7 @@ func FindCommand(a *cli.App, remains Remains) *cobra.Command {
 	fl.Func("min-size", "only files of at least this `size`, such as 10MB", setSize(&f.query.MinSize))
 	fl.Func("max-size", "only files of at most this `size`", setSize(&f.query.MaxSize))
 	fl.Func("type", "only entries of this `type`: file, dir, symlink, fifo, socket, char or block", f.setType)
+	c.MarkFlagsMutuallyExclusive("deleted", "snapshot")
 	return c
 }
 
@@ -87,7 +99,14 @@ func (f *findFlags) setType(text string) error {
 
 func (f *findFlags) read(patterns []string) (err error) {
 	q := &f.query
-	if len(patterns) == 0 {
+	if f.target != "" && !f.deleted {
+		return exit.WithRemedy(errors.New("--target needs --deleted"), exit.Usage,
+			remedy.Stepf("to write another match: %v", remedy.Command{"restore", "SNAP:PATH", "--target", "DIR"}))
+	}
+	if err := checkNewFolder(f.target); err != nil {
+		return err
+	}
+	if len(patterns) == 0 && !f.deleted {
 		return exit.Usagef("a pattern is needed, such as '*.pdf', or '*' for every name")
 	}
 	if q.MinSize != nil && q.MaxSize != nil && *q.MinSize > *q.MaxSize {
@@ -95,6 +114,9 @@ func (f *findFlags) read(patterns []string) (err error) {
 	}
 	var exact, folded []string
 	for _, p := range backupflags.WithHome(patterns) {
+		if f.deleted && isFromHere(p) {
+			p = snapshot.PatternOf(cli.Absolute(p))
+		}
 		if p = snapshot.Typed(p); snapshot.IsAbsolute(p) && p[0] != '/' {
 			p = snapshot.PathIn(p) // of Windows, on another system
 		}

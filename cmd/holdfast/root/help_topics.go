@@ -50,6 +50,7 @@ var topics = []topic{
 			{"restore one file or folder", "holdfast restore latest:/srv/shop/orders.sql --target DIR"},
 			{"restore what was there at some time", "holdfast restore --at 2026-12-10 --target DIR"},
 			{"find a file by its name", "holdfast find orders.sql"},
+			{"list the files that were deleted", "holdfast find --deleted /srv/shop"},
 			{"see the versions of a file", "holdfast history /srv/shop/orders.sql"},
 			{"bring back a deleted snapshot", "holdfast trash undo SNAP"},
 			{"bring back the objects of a bucket", "holdfast bucket rewind BUCKET --to 2026-12-10"},

@@ -11,6 +11,9 @@ import (
 	"holdfast/vault/catalog"
 )
 
+// UsualLookBack is how far back a search for deleted files goes, unless a person names a time.
+const UsualLookBack = 30 * 24 * time.Hour
+
 // Gone is a file that was deleted, and has not come back.
 type Gone struct {
 	Path string

@@ -1,0 +1,56 @@
+//go:build slow
+
+package commandtest
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"holdfast/cmd/holdfast/exit"
+	"holdfast/snapshot"
+	"holdfast/testnet/stories/shoptest"
+)
+
+func TestDeletedFilesComeBackInTheirLastVersions(t *testing.T) {
+	s := shoptest.New(t)
+	write := func(name, text string) {
+		s.Must(os.MkdirAll(filepath.Dir(s.Path("shop", name)), 0o700))
+		s.Must(os.WriteFile(s.Path("shop", name), []byte(text), 0o600))
+	}
+	const odd = "old/[draft] !#1.txt"
+	for _, name := range []string{"stays", "early", odd, "old/late", "cache/left-out"} {
+		write(name, "first")
+	}
+	s.Run(0, "backup", s.Path("shop"))
+	s.Must(os.Remove(s.Path("shop", "early")))
+	write("old/late", "second")
+	s.Run(0, "backup", s.Path("shop"))
+	s.Must(os.RemoveAll(s.Path("shop", "old")))
+	s.Run(0, "backup", s.Path("shop"), "--exclude", "cache")
+
+	out, errs := s.Run(0, "find", "--deleted", s.Path("shop"))
+	s.Has(out, "/shop/early\n", "/shop/old/late\n", "draft")
+	s.Has(errs, "3 files gone since", "holdfast find --deleted ", " --target DIR")
+	if strings.Count(out, "\n") != 3 {
+		t.Errorf("what stays, or was left out, is listed:\n%s", out)
+	}
+	out, _ = s.Run(0, "find", "--deleted", "--target", s.Path("back"))
+	s.Has(out, "restored 3 of 3 deleted files")
+	back := s.Path("back", filepath.FromSlash(snapshot.PathIn(s.Path("shop"))))
+	for name, want := range map[string]string{"early": "first", odd: "first", "old/late": "second"} {
+		if got := s.Read(filepath.Join(back, name)); got != want {
+			t.Errorf("%s has %q, want %q", name, got, want)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(back, "stays")); err == nil {
+		t.Error("a file that was not deleted is written too")
+	}
+	s.Run(exit.Usage.Code, "find", "--deleted", "--target", s.Path("shop"))
+	s.Run(exit.Usage.Code, "find", "early", "--target", s.Path("other"))
+	out, _ = s.Run(0, "find", "--deleted", "ear*", "--json")
+	s.Has(out, `"message_type":"deleted_file"`, `"hits":1`)
+	_, errs = s.Run(0, "find", "--deleted", "--until", "2020")
+	s.Has(errs, "no backup since")
+}

@@ -1,0 +1,92 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/snaps"
+	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/internal/typed"
+	"holdfast/vault/view/past"
+)
+
+// deletedMessage is printed by find --deleted for each file that has gone.
+type deletedMessage struct {
+	placedEntry
+	Snapshot     string   `json:"snapshot"`               // has its last version
+	SnapshotTime cli.Time `json:"snapshot_time,omitzero"` // of that snapshot
+	GoneIn       string   `json:"gone_in"`                // the first snapshot that shows its deletion
+	GoneTime     cli.Time `json:"gone_time,omitzero"`     // of that snapshot
+	Hostname     string   `json:"hostname"`
+}
+
+func (deletedMessage) MessageType() string { return "deleted_file" }
+
+// findDeleted lists what has gone, or writes it into the target.
+func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
+	since := f.period.First
+	if since.IsZero() {
+		since = cmp.Or(f.period.Last, q.Clock()).Add(-past.UsualLookBack)
+	}
+	f.period.First = time.Time{} // an earlier snapshot has what the first one of the period lacks
+	all, err := q.choose(ctx, f.pastFlags)
+	if err != nil {
+		return err
+	}
+	gone := q.reader.Deleted(ctx, all, since, f.query)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if !f.reverse {
+		slices.SortStableFunc(gone, func(a, b past.Gone) int { return b.By.When().Compare(a.By.When()) })
+	}
+	q.Buffered(func() { q.printGone(gone, f.style) })
+	q.Record(findSummaryMessage{Hits: len(gone), Snapshots: len(all), Complete: q.isComplete()})
+	switch {
+	case len(gone) == 0:
+		q.Say("no backup since %s shows a deleted file; --since looks further back", typed.FormatTime(since))
+	case f.target != "":
+		return q.writeGone(ctx, gone, f.target)
+	case q.found != nil:
+		q.Say("%s gone since %s", prose.Plural(len(gone), "file"), typed.FormatTime(since))
+	default:
+		q.Say("%s gone since %s; to write them into a new folder: %v", prose.Plural(len(gone), "file"), typed.FormatTime(since), withTarget(q.Args))
+	}
+	return nil
+}
+
+func (q *inquiry) printGone(gone []past.Gone, style nodeStyle) {
+	messageOf := func(g past.Gone) deletedMessage {
+		return deletedMessage{
+			placedEntry: placedEntry{cli.PathOf(g.Path), entryOf(q.App, g.Node)}, Hostname: g.Last.Info.Host,
+			Snapshot: g.Last.ID(), SnapshotTime: cli.Time(g.Last.When()), GoneIn: g.By.ID(), GoneTime: cli.Time(g.By.When()),
+		}
+	}
+	q.ReportEach(gone, messageOf, func() {
+		for _, g := range gone {
+			q.Printf("%s  ", snaps.TimeText(q.App, g.By.When()))
+			printEntry(q.App, g.Last.ID()[:8]+":"+g.Path, g.Node, style)
+		}
+	})
+}
+
+// withTarget returns the typed command with the flag that writes the files.
+func withTarget(args []string) remedy.Command {
+	end := len(args)
+	if at := slices.Index(args, "--"); at >= 0 {
+		end = at
+	}
+	return slices.Insert(slices.Clone(args), end, "--target", "DIR")
+}
+
+// isFromHere reports whether a pattern is a path that begins at the working directory, such as . or ../shop.
+func isFromHere(pattern string) bool {
+	first, _, _ := strings.Cut(filepath.ToSlash(pattern), "/")
+	return first == "." || first == ".."
+}
