@@ -49,7 +49,7 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 		"health/*.go", "health/newstext/*.go", "health/lossalarm/*.go", "vault/follow/due.go",
 		"vault/buckets/bucketview/gateway.go", "gateway/faults.go", "gateway/lost.go", "gateway/upkeep.go",
 		"node/alerts*.go", "ledger/unapproved.go", "vault/news/*.go", "cmd/holdfast/exit/*causes.go",
-		"cmd/holdfast/cli/ways_on.go", "cmd/holdfast/jobcmd/run_notify.go",
+		"app/diagnosis/ways.go", "app/diagnosis/errors.go", "cmd/holdfast/jobcmd/run_notify.go",
 	} {
 		eachText(t, glob, nil, check)
 	}

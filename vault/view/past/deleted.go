@@ -34,6 +34,7 @@ func (r Reader) Deleted(ctx context.Context, snaps []catalog.Snapshot, since tim
 	}
 	for _, host := range slices.Sorted(maps.Keys(byHost)) {
 		d := deletions{reader: r, query: q, since: since, place: map[*catalog.Snapshot]int{}, gone: map[string]Gone{}}
+		d.lookups.known.Room = memoRoom()
 		all = append(all, d.find(ctx, byHost[host])...)
 	}
 	slices.SortStableFunc(all, func(a, b Gone) int { return cmp.Or(a.By.When().Compare(b.By.When()), cmp.Compare(a.Path, b.Path)) })
