@@ -103,3 +103,12 @@ func notYetNamed(s *vault.Session, name string, paths []string) (fresh []string)
 	}
 	return fresh
 }
+
+// SourcesError is the failure of a backup that lacks some of its sources.
+type SourcesError struct {
+	Err   error
+	Paths []string // the first of them
+}
+
+func (e SourcesError) Error() string { return e.Err.Error() }
+func (e SourcesError) Unwrap() error { return e.Err }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
 	"holdfast/vault/charters"
 	"holdfast/vault/replica"
 )
@@ -75,3 +76,13 @@ func explainedBy(cause string, err error) FolderError {
 	}
 	return FolderError{cause, err}
 }
+
+// MoreHint adds a step to the hint of an error, and changes nothing else about it.
+type MoreHint struct {
+	Err  error
+	Step remedy.Remedy
+}
+
+func (m MoreHint) Error() string { return m.Err.Error() }
+
+func (m MoreHint) Unwrap() error { return m.Err }

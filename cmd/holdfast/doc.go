@@ -7,6 +7,6 @@
 // The scripts in testdata/script run the commands against real node processes.
 //
 // Package root builds the tree of commands, and alone executes a command line. Each package whose name ends in cmd has
-// one group of commands, and the others have what several of them share. One command that runs another calls its
-// function, such as offsitecmd.Add. Package internal/dev/archtest lists which may do so.
+// one group of commands, and the others have what several of them share. One command that runs another gets its
+// function from root, since no command's package imports another's.
 package main

@@ -87,3 +87,13 @@ func run(ctx context.Context, prepare Shell, command string, m Message) error {
 	}
 	return c.Run()
 }
+
+// AddRoutes appends the routes that are not in the list yet.
+func AddRoutes(list, more []Route) []Route {
+	for _, r := range more {
+		if !slices.ContainsFunc(list, func(have Route) bool { return have.Name == r.Name }) {
+			list = append(list, r)
+		}
+	}
+	return list
+}

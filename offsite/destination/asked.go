@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/prose"
 	"holdfast/internal/system/linkguard"
 	"holdfast/offsite/remote"
 	"holdfast/vault/local"
@@ -78,4 +79,15 @@ func (b Book) Settle(at remote.Address) error {
 		return err
 	}
 	return nil
+}
+
+// NoteNotAdded gives the alarm about a copy that is still to be added its cause.
+func (b Book) NoteNotAdded(cause error) error {
+	const maxCause = 400
+	asked, found, err := b.Asked()
+	if !found {
+		return err
+	}
+	asked.Failure = prose.Cut(prose.OneLine(cause.Error()), maxCause)
+	return b.Ask(asked)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/backup"
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -49,20 +50,12 @@ func tellUnreadFile(a *cli.App, s snapshot.Stats, list []snapshot.Unread) error 
 	}
 	switch {
 	case missing > 0:
-		return SourcesError{exit.WithHint(notify.WithCause(errUnread, firstUnread(list)), exit.Unread, unreadHint(list)), missingPaths(list)}
+		return backup.SourcesError{exit.WithHint(notify.WithCause(errUnread, firstUnread(list)), exit.Unread, unreadHint(list)), missingPaths(list)}
 	case s.Unread > 0:
 		return exit.WithHint(errAttributes, exit.Unread, "run the same command as root, or as the owner of the files")
 	}
 	return nil
 }
-
-// SourcesError is the failure of a backup that lacks some of its sources.
-type SourcesError struct {
-	error
-	Paths []string // the first of them
-}
-
-func (e SourcesError) Unwrap() error { return e.error }
 
 func missingPaths(list []snapshot.Unread) (paths []string) {
 	for _, u := range list {

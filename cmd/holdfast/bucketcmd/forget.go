@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/bucket/tablestore"
-	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/gateway/bucketpast"
 	"holdfast/gateway/bucketvault"
 	"holdfast/health/newstext"
@@ -47,7 +47,7 @@ func forgetCommand(a *cli.App) *cobra.Command {
 	var f bucketpast.Forgetting
 	var older, phrase string
 	var apply, compact, erasing bool
-	var now atonce.Flags
+	var now ordering.Flags
 	c := &cobra.Command{
 		Use: "forget --older-than AGE | --state ID | --erase", Short: "request the deletion of the buckets' old states, to free space", Args: cli.Exactly(0),
 		Long: "Deleted and overwritten objects take space for as long as a commit has them. This requests the\n" +

@@ -3,9 +3,10 @@ package bucketcmd
 import (
 	"context"
 
-	"holdfast/cmd/holdfast/atonce"
+	"holdfast/app/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/gateways"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/gateway/bucketpast"
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/ident"
@@ -27,7 +28,7 @@ func (f forgettingNow) run(ctx context.Context, a *cli.App) (err error) {
 	if _, err := forgetBefore(f.Forgetting, f.older, a.Clock()); err != nil {
 		return err
 	}
-	owner, err := atonce.Begin(ctx, a, f.phrase, f.yes)
+	owner, err := ordering.Begin(ctx, a, f.phrase, f.yes)
 	if err != nil {
 		return err
 	}
@@ -48,7 +49,7 @@ func (f forgettingNow) run(ctx context.Context, a *cli.App) (err error) {
 		return gateways.Explain(err)
 	}
 	if f.DryRun {
-		atonce.Preview(a, d)
+		owner.Preview(d)
 		return nil
 	}
 	return owner.Delete(ctx, s, d, f.Reason)

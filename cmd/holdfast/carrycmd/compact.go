@@ -8,10 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/atonce"
+	"holdfast/app/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -27,7 +28,7 @@ import (
 
 func CompactCommand(a *cli.App) *cobra.Command {
 	var f deleting.ForgetFlags
-	var now atonce.Flags
+	var now ordering.Flags
 	var maxUnused string
 	var dryRun bool
 	c := &cobra.Command{
@@ -102,7 +103,7 @@ func explainNoWork(ctx context.Context, a *cli.App, s *vault.Session, plan *comp
 		return explainNoRoom(ctx, a, s, plan.Later, f.Apply)
 	}
 	a.Say("nothing to repack on this machine")
-	atonce.AdviseAfterCompact(ctx, a, s, f.Phrase, maxUnused)
+	ordering.Request(a, f.Phrase).AdviseAfterCompact(ctx, s, maxUnused)
 	return nil
 }
 

@@ -3,9 +3,10 @@ package carrycmd
 import (
 	"context"
 
-	"holdfast/cmd/holdfast/atonce"
+	"holdfast/app/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/internal/prose"
 	"holdfast/vault"
@@ -15,7 +16,7 @@ import (
 
 // compactNow is compact --now. It asks once the new snapshots are verified: making them destroys nothing.
 func compactNow(ctx context.Context, a *cli.App, maxUnused float64, f deleting.ForgetFlags, yes bool) error {
-	owner, err := atonce.Begin(ctx, a, f.Phrase, yes)
+	owner, err := ordering.Begin(ctx, a, f.Phrase, yes)
 	if err != nil {
 		return err
 	}

@@ -8,11 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/atonce"
+	"holdfast/app/atonce"
 	"holdfast/cmd/holdfast/backupflags"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
@@ -31,7 +32,7 @@ type rewriteFlags struct {
 	carry.Selection
 	patterns backupflags.Settings
 	forget   deleting.ForgetFlags
-	now      atonce.Flags
+	now      ordering.Flags
 }
 
 var (
@@ -87,7 +88,7 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 	}
 	var owner *atonce.Owner
 	if f.now.Now {
-		if owner, err = atonce.Begin(ctx, a, f.forget.Phrase, f.now.Yes); err != nil {
+		if owner, err = ordering.Begin(ctx, a, f.forget.Phrase, f.now.Yes); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,7 @@ package carrycmd
 import (
 	"context"
 
-	"holdfast/cmd/holdfast/atonce"
+	"holdfast/app/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/node/ownstore"

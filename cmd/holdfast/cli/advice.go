@@ -10,7 +10,6 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/situation"
 	"holdfast/internal/concern"
-	"holdfast/internal/remedy"
 )
 
 // Outcome is what a command has reported as wrong, with the remedies that its hints word. A caller in the same
@@ -86,12 +85,3 @@ func flagText(c *cobra.Command, name string) string {
 	}
 	return ""
 }
-
-// MoreHint adds a step to the hint of an error, and changes nothing else about it.
-type MoreHint struct {
-	Err  error
-	Step remedy.Remedy
-}
-
-func (m MoreHint) Error() string { return m.Err.Error() }
-func (m MoreHint) Unwrap() error { return m.Err }

@@ -42,7 +42,7 @@ func (a *App) withNowHint(c *cobra.Command, err error) error {
 	waits := errors.As(err, new(Waiting)) || errors.Is(err, requests.ErrNeedsOwner)
 	applies := hasNow && !excludesNow
 	if applies && waits && diagnosis.NeedsNoWait(s) {
-		return MoreHint{err, remedy.Stepf("the disks are your own, so --now does it today: %v", withNow(a.Args))}
+		return diagnosis.MoreHint{Err: err, Step: remedy.Stepf("the disks are your own, so --now does it today: %v", withNow(a.Args))}
 	}
 	return err
 }

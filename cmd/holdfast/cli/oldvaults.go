@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/internal/remedy"
 	"holdfast/snapshot"
 	"holdfast/vault/catalog"
@@ -30,7 +31,7 @@ func (a *App) withOldVaults(c *cobra.Command, err error) error {
 			again = listSnapshots
 		}
 		if pointers := a.pointers(again); len(pointers) > 0 {
-			return MoreHint{err, remedy.Stepf("%v", pointers)}
+			return diagnosis.MoreHint{Err: err, Step: remedy.Stepf("%v", pointers)}
 		}
 	case IsUnder(c, "find", "history") && !flags.Changed("restore"):
 		a.warnOf(a.pointers(a.again(c)))

@@ -150,7 +150,7 @@ func (a *App) Fail(err error) int {
 		return e.Exit.Code
 	}
 	e.Hint = a.hintForDisks(err).Ordered()
-	if more := new(MoreHint); errors.As(err, more) {
+	if more := new(diagnosis.MoreHint); errors.As(err, more) {
 		e.Hint = append(e.Hint, more.Step)
 	}
 	e.Hint = e.Hint.Each(a.Hints.Complete)

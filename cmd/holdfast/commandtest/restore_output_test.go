@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/cmd/holdfast/outfile"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/snapshot/snapshottest"
 )
 
@@ -97,7 +97,7 @@ func TestReportOfAKilledRestoreIsItsOwn(t *testing.T) {
 		line + "checked by Anna": false, line + "checked\n" + line: false, `{"message_type":"snapshot"}` + "\n": false,
 	} {
 		a, _, _ := clitest.New()
-		f := restorecmd.RestoreFlags{Report: filepath.Join(t.TempDir(), "report")}
+		f := restoring.Flags{Report: filepath.Join(t.TempDir(), "report")}
 		snapshottest.PutFile(t, f.Report, text)
 		err := f.ReportFile(a).Vacate()
 		if isAside := contentOf(t, filepath.Dir(f.Report))["report.before-restore"] == text; isAside == isOwn || err != nil {

@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/internal/typed"
 	"holdfast/testnet/stories/shoptest"
 	"holdfast/vault/catalog"
@@ -48,7 +48,7 @@ func TestReportStaysUntilSnapshotsAreChosen(t *testing.T) {
 	s.On("first")
 	const earlier = `{"message_type":"file","path":"yesterday"}`
 	target := t.TempDir()
-	for path, f := range map[string]restorecmd.RestoreFlags{
+	for path, f := range map[string]restoring.Flags{
 		s.Path("outside"):                          {Report: s.Path("outside")},
 		filepath.Join(target, "inside"):            {Report: filepath.Join(target, "inside")},
 		filepath.Join(target, restore.ReportName):  {ReportAll: true},
@@ -57,11 +57,11 @@ func TestReportStaysUntilSnapshotsAreChosen(t *testing.T) {
 		a, _, _ := clitest.New()
 		f.Options.Target = target
 		s.Must(os.WriteFile(path, []byte(earlier), 0o600))
-		err := restorecmd.RestoreFrom(a, restorecmd.RestoreSource{}, f, func(*restorecmd.Restoring) error { return catalog.ErrNoSnapshot })
+		err := restoring.RestoreFrom(a, restoring.RestoreSource{}, f, func(*restoring.Restoring) error { return catalog.ErrNoSnapshot })
 		if p, _ := os.ReadFile(path); !errors.Is(err, catalog.ErrNoSnapshot) || string(p) != earlier {
 			t.Errorf("%s without a snapshot: %q, %v", path, p, err)
 		}
-		err = restorecmd.RestoreFrom(a, restorecmd.RestoreSource{}, f, func(r *restorecmd.Restoring) error { return r.Hosts(t.Context(), catalog.AllHosts{}) })
+		err = restoring.RestoreFrom(a, restoring.RestoreSource{}, f, func(r *restoring.Restoring) error { return r.Hosts(t.Context(), catalog.AllHosts{}) })
 		if p, _ := os.ReadFile(path); strings.Contains(string(p), "yesterday") {
 			t.Errorf("%s after a restore: %q, %v", path, p, err)
 		}

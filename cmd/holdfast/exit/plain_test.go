@@ -49,13 +49,13 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 		"health/*.go", "health/newstext/*.go", "health/lossalarm/*.go", "vault/follow/due.go",
 		"vault/buckets/bucketview/gateway.go", "gateway/faults.go", "gateway/lost.go", "gateway/upkeep.go",
 		"node/alerts*.go", "ledger/unapproved.go", "vault/news/*.go", "cmd/holdfast/exit/*causes.go",
-		"app/diagnosis/ways.go", "app/diagnosis/errors.go", "cmd/holdfast/jobcmd/run_notify.go",
+		"app/diagnosis/ways.go", "app/diagnosis/errors.go", "app/jobrun/alarms.go", "cmd/holdfast/jobcmd/run_notify.go",
 	} {
 		eachText(t, glob, nil, check)
 	}
 	for _, everyday := range []string{
 		"access", "backupcmd", "cli", "deleting", "guardiancmd", "guarding", "inspectcmd", "jobcmd", "recovercmd",
-		"releasecmd", "restorecmd", "setupcmd", "statuscmd", "watchcmd",
+		"releasecmd", "restoring", "setupcmd", "statuscmd", "watchcmd",
 	} {
 		eachText(t, "cmd/holdfast/"+everyday+"/*.go", []string{"WithHint", "WithRemedy", "Usagef"}, check)
 	}

@@ -72,7 +72,7 @@ func (k *keeping) savedRoutes() ([]notify.Route, error) {
 		err = nil
 	}
 	shared, unread := unattended.Shared("")
-	return unattended.AddRoutes(own.Notify.Routes(unattended.ShellFor("")), unattended.RoutesOf(shared)), errors.Join(err, unread)
+	return notify.AddRoutes(own.Notify.Routes(unattended.ShellFor("")), unattended.RoutesOf(shared)), errors.Join(err, unread)
 }
 
 func (k *keeping) adviseRoute() {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"holdfast/app/move"
 	"holdfast/cmd/holdfast/cli"
@@ -139,4 +140,16 @@ func (d Destination) key(ctx context.Context, a *cli.App, h local.Home) (remote.
 	}
 	a.In = bytes.NewReader(text)
 	return remote.ParseKeyFile(text, d.Address)
+}
+
+// AddOptions are the argument and the flags of offsite add.
+type AddOptions struct {
+	Address              string // or a friend's line
+	Name                 string // of a friend
+	KeyFile              string
+	Yes, NoLocks, NoCopy bool
+	Upload               *int64         // nil leaves the limit as it is
+	OverdueAfter         *time.Duration // likewise
+
+	TypedKey TypedKey // is tried before the command asks for a key
 }

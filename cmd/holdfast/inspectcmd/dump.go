@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/outfile"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
@@ -95,7 +95,7 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 		if f.target == "" && cli.Terminal(a.Out) {
 			return errTerminal()
 		}
-		restorecmd.TellUnread(a, v.Snapshot, at, restorer.Options{})
+		restoring.TellUnread(a, v.Snapshot, at, restorer.Options{})
 		pack := snapshot.TarAs
 		if f.archive == "zip" {
 			pack = snapshot.Zip

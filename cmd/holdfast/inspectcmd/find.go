@@ -28,7 +28,7 @@ type findFlags struct {
 	target              string
 }
 
-func FindCommand(a *cli.App, remains Remains) *cobra.Command {
+func FindCommand(a *cli.App, remains snaps.Remains) *cobra.Command {
 	var f findFlags
 	c := &cobra.Command{
 		Use: "find [PATTERN...]", Short: "search all snapshots for files, also for deleted ones",
@@ -45,7 +45,7 @@ func FindCommand(a *cli.App, remains Remains) *cobra.Command {
 			if err := f.read(args); err != nil {
 				return err
 			}
-			return remains.Read(c, func(ctx context.Context, found Found) error {
+			return remains.Read(c, func(ctx context.Context, found snaps.Found) error {
 				ask := func(q *inquiry) error { return q.find(ctx, f) }
 				if f.deleted {
 					ask = func(q *inquiry) error { return q.findDeleted(ctx, f) }

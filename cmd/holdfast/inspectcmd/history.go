@@ -12,7 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -28,7 +28,7 @@ type historyFlags struct {
 	pastFlags
 	metadata bool
 	version  int
-	restore  restorecmd.RestoreFlags
+	restore  restoring.Flags
 	bucket   bucketFlags
 	keys     []string
 }
@@ -77,7 +77,7 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 	fl.StringArrayVar(&f.keys, "key", nil, "with --bucket: only the changes by the access key with this `ID` or name; can be repeated")
 	fl.BoolVar(&f.metadata, "metadata", false, "also count a change of mode, owner, time or attributes as a version")
 	fl.IntVar(&f.version, "restore", 0, "restore the version with this `number`")
-	fl.StringVarP(&f.restore.Options.Target, "target", "t", "", restorecmd.TargetHelp)
+	fl.StringVarP(&f.restore.Options.Target, "target", "t", "", restoring.TargetHelp)
 	f.restore.OverwriteFlags(fl)
 	return c
 }
@@ -144,7 +144,7 @@ func restoreVersion(ctx context.Context, a *cli.App, at string, f historyFlags) 
 		return exit.WithHint(fmt.Errorf("%s has no version %d", at, f.version), exit.Failed, "leave out --restore and --target to list its versions")
 	}
 	f.restore.OneVersion = true
-	return restorecmd.Restore(ctx, a, all[i].Last.ID()+":"+all[i].Path, f.restore)
+	return restoring.Restore(ctx, a, all[i].Last.ID()+":"+all[i].Path, f.restore)
 }
 
 // versionMessage is printed by history for each version, and for each time that the path was deleted.

@@ -33,7 +33,7 @@ type lsSnapshotMessage struct {
 	StructType string `json:"struct_type"` // always snapshot
 }
 
-func LsCommand(a *cli.App, remains Remains) *cobra.Command {
+func LsCommand(a *cli.App, remains snaps.Remains) *cobra.Command {
 	var f lsFlags
 	c := &cobra.Command{
 		Use: "ls SNAP [PATH...]", Short: "list the files in a snapshot or bucket",
@@ -56,7 +56,7 @@ func LsCommand(a *cli.App, remains Remains) *cobra.Command {
 			if a.LikeRestic() && !c.Flags().Changed("recursive") {
 				f.recursive = len(args) == 1 || f.tree
 			}
-			return remains.Read(c, func(ctx context.Context, found Found) error { return ls(ctx, a, found, args, f) })
+			return remains.Read(c, func(ctx context.Context, found snaps.Found) error { return ls(ctx, a, found, args, f) })
 		},
 	}
 	snaps.FilterFlags(c, &f.filter)
@@ -73,7 +73,7 @@ func LsCommand(a *cli.App, remains Remains) *cobra.Command {
 }
 
 // ls takes SNAP and the paths. It reads the vault's nodes if found is nil.
-func ls(ctx context.Context, a *cli.App, found Found, args []string, f lsFlags) error {
+func ls(ctx context.Context, a *cli.App, found snaps.Found, args []string, f lsFlags) error {
 	ref, sub := snaps.SplitRef(args[0])
 	base, paths := "/", args[1:]
 	if a.LikeRestic() { // restic takes SNAP:PATH for the root
@@ -121,7 +121,7 @@ func ls(ctx context.Context, a *cli.App, found Found, args []string, f lsFlags) 
 	return a.Written(cmp.Or(err, v.end()), remedy.Stepf("free disk space and run the same command again"))
 }
 
-func (f lsFlags) view(ctx context.Context, a *cli.App, found Found, ref, sub string) (opened, func(), error) {
+func (f lsFlags) view(ctx context.Context, a *cli.App, found snaps.Found, ref, sub string) (opened, func(), error) {
 	if found == nil {
 		return view(ctx, a, ref, sub, f.filter, f.bucket)
 	}

@@ -73,7 +73,7 @@ func checkPeriod(p past.Period, first, last string) error {
 type inquiry struct {
 	*cli.App
 	session  *vault.Session // nil if found is not
-	found    Found
+	found    snaps.Found
 	standing poll.Standing
 	reader   past.Reader
 	told     map[string][]string // paths that failed, by snapshot

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
@@ -38,7 +38,7 @@ func (v opened) refuseFlawed(ctx context.Context, ref, path string) error {
 	if len(flaws) == 0 {
 		return nil
 	}
-	return restorecmd.Refused(ctx, v.examiner, v.Snapshot, flaws[0])
+	return restoring.Refused(ctx, v.examiner, v.Snapshot, flaws[0])
 }
 
 // view opens a snapshot for reading what is at sub, or else the bucket. The function that it returns closes everything.
@@ -57,7 +57,7 @@ func view(ctx context.Context, a *cli.App, ref, sub string, f catalog.Filter, bu
 	}
 	snap, err := snaps.ToRead(ctx, s, ref, sub, f)
 	if err == nil && ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(f.Paths) == 0 {
-		restorecmd.TellOthers(ctx, a, s, snap)
+		restoring.TellOthers(ctx, a, s, snap)
 	}
 	if err == nil {
 		snaps.TellUnmatchedChoices(ctx, s, f, a.Warn)

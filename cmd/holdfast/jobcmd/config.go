@@ -10,12 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault/jobs"
+	"holdfast/vault/local"
 )
 
 const configHelp = `holdfast.toml describes backups as named jobs. Only run, config, schedule and doctor read the
@@ -38,14 +39,14 @@ keep has forget's rules without "keep-", and hold. notify has the route flags of
 and in a job ping-start, ping-success and ping-failure. vault, host, timeout, retry-lock, the
 limits and notify may also stand at the top, for all jobs. Relative paths begin at the file's folder.`
 
-func ConfigCommand(a *cli.App) *cobra.Command {
+func (w Work) ConfigCommand(a *cli.App) *cobra.Command {
 	c := cli.Group(&cobra.Command{
 		Use: "config", Short: "show, check and change the jobs of holdfast.toml",
 		Long:    fmt.Sprintf(configHelp, prose.Wrap("Its keys: "+strings.Join(jobs.PlainKeys(), ", ")+".", 100)),
 		Example: "  holdfast config check\n  holdfast config show --origin",
 	})
 	unattended.ConfigFlag(c.PersistentFlags(), new(string))
-	c.AddCommand(configShow(a), configCheck(a), configChange(a))
+	c.AddCommand(configShow(a), w.configCheck(a), w.configChange(a))
 	return c
 }
 
@@ -66,31 +67,12 @@ func withJobs(a *cli.App, do func(*cobra.Command, jobs.Book, []jobs.Job) error) 
 		if err != nil {
 			return err
 		}
-		all, err := LoadJobs(f.Config, names)
+		all, err := jobrun.Load(f.Config, names)
 		if err != nil {
 			return err
 		}
 		return a.Written(do(c, f.Book, all), remedy.Stepf("free some space and run the command again"))
 	}
-}
-
-func LoadJobs(path string, names []string) (all []jobs.Job, err error) {
-	config, err := jobs.Load(path)
-	if err == nil {
-		all, err = config.Select(names...)
-	}
-	hint := remedy.Stepf("correct the file, then run %v; %v lists the keys", remedy.Command{"config", "check"}, remedy.Command{"config", "--help"})
-	switch {
-	case err == nil:
-		return all, nil
-	case errors.Is(err, fs.ErrNotExist):
-		hint = remedy.Stepf("create the file, or name another with --config; %v shows an example", remedy.Command{"config", "--help"})
-	case errors.Is(err, jobs.ErrWritable):
-		hint = remedy.Stepf("check its commands, then let only this user write to it and its folders, as with chown and chmod go-w")
-	case errors.Is(err, jobs.ErrNoJob):
-		hint = remedy.Stepf("name one of these; for a job that is gone: %v", remedy.Command{"schedule", "remove", "JOB"})
-	}
-	return nil, exit.WithRemedy(err, exit.Config, hint)
 }
 
 // override puts the environment above the file, and flags above both.
@@ -172,4 +154,17 @@ func settingText(value any) string {
 		list[i] = strconv.Quote(list[i])
 	}
 	return "[" + strings.Join(list, ", ") + "]"
+}
+
+func jobProfile(j jobs.Job) (local.Profile, error) {
+	h, err := cli.Home()
+	if err != nil {
+		return local.Profile{}, err
+	}
+	return jobrun.ProfileOf(h, j)
+}
+
+func jobSetup(j jobs.Job) jobs.Setup {
+	h, _ := cli.Home() // the jobs were found there
+	return jobrun.SetupOf(h, j)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/jobrun"
 	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
@@ -28,6 +29,7 @@ import (
 // jobChange is one run of config change.
 type jobChange struct {
 	setup.Change
+	work         Work
 	a            *cli.App
 	keep         []string
 	noIgnoreFile bool
@@ -35,8 +37,8 @@ type jobChange struct {
 	book         jobs.Book
 }
 
-func configChange(a *cli.App) *cobra.Command {
-	ch := jobChange{a: a}
+func (w Work) configChange(a *cli.App) *cobra.Command {
+	ch := jobChange{work: w, a: a}
 	c := &cobra.Command{
 		Use: "change JOB", Short: "change a job's folders, exclusions, schedule, keep rules or alarm route", Args: cli.Exactly(1),
 		Long: "Checks the changed job, and keeps the rest of the file with its comments. A new schedule also changes\n" +
@@ -75,12 +77,12 @@ func configChange(a *cli.App) *cobra.Command {
 }
 
 // Change changes a job of a file, as holdfast config change does. Timers says where a job without a timer gets one.
-func Change(ctx context.Context, a *cli.App, j jobs.Job, change setup.Change, timers unattended.Flags) error {
+func (w Work) Change(ctx context.Context, a *cli.App, j jobs.Job, change setup.Change, timers unattended.Flags) error {
 	f, err := unattended.FindJobs(j.File)
 	if err != nil {
 		return err
 	}
-	ch := jobChange{Change: change, a: a, timers: timers, book: f.Book}
+	ch := jobChange{Change: change, work: w, a: a, timers: timers, book: f.Book}
 	if err := ch.timers.Choose(ctx); err != nil {
 		return err
 	}
@@ -160,7 +162,7 @@ func splitRules(lists []string) (rules []string) {
 
 // drafts returns the file and its job, as they are now and with the change.
 func (ch *jobChange) drafts(file, name string) (d [2]jobs.Draft, j [2]jobs.Job, _ error) {
-	found, err := LoadJobs(file, []string{name})
+	found, err := jobrun.Load(file, []string{name})
 	h, noHome := cli.Home()
 	if err = cmp.Or(err, noHome); err != nil {
 		return d, j, err
@@ -186,7 +188,7 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := checkJob(ctx, ch.a, ch.book, j[1]); err != nil {
+	if err := ch.work.checkJob(ctx, ch.a, ch.book, j[1]); err != nil {
 		return exit.AboutInput(unchanged(err))
 	}
 	ch.warnOfIdleExclusions(j[1])
@@ -197,7 +199,7 @@ func (ch *jobChange) run(ctx context.Context, file, name string) error {
 		}
 	}
 	if len(ch.Keep) > 0 && j[1].Keeps() {
-		expiring, oldest, err := previewExpiry(ctx, ch.a, j[1])
+		expiring, oldest, err := ch.work.previewExpiry(ctx, ch.a, j[1])
 		if err != nil {
 			return fmt.Errorf("the job is unchanged, because its new rules could not be tried: %w", err)
 		}

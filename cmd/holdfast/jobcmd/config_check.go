@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/jobrun"
 	"holdfast/app/setup"
-	"holdfast/cmd/holdfast/backupcmd"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
@@ -28,7 +28,7 @@ type checkMessage struct {
 
 func (checkMessage) MessageType() string { return "config_check" }
 
-func configCheck(a *cli.App) *cobra.Command {
+func (w Work) configCheck(a *cli.App) *cobra.Command {
 	var notify bool
 	c := &cobra.Command{
 		Use: "check [JOB...]", Short: "check jobs without running them", Example: "  holdfast config check --notify",
@@ -41,9 +41,9 @@ func configCheck(a *cli.App) *cobra.Command {
 			}
 			for _, j := range all {
 				override(a, j, overridesOf(a, c))
-				err := checkJob(c.Context(), a, book, j)
+				err := w.checkJob(c.Context(), a, book, j)
 				if err == nil && notify {
-					err = testRoutes(c.Context(), a, book, j)
+					err = w.testRoutes(c.Context(), a, book, j)
 				}
 				if s, _ := book.State(j.Name, a.Clock()); err == nil {
 					warnUninstalled(a, j, s)
@@ -75,16 +75,16 @@ func warnUninstalled(a *cli.App, j jobs.Job, s jobs.State) {
 	}
 }
 
-func checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error {
-	if err := checkName(book, j); err != nil {
+func (w Work) checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error {
+	if err := jobrun.CheckName(book, j); err != nil {
 		return err
 	}
 	p, noVault := jobProfile(j)
-	found := []error{noVault, checkSources(ctx, a, j), j.NotifyConfig().Check(), j.NotifyConfig().CheckFiles()}
+	found := []error{noVault, w.checkSources(ctx, a, j), j.NotifyConfig().Check(), j.NotifyConfig().CheckFiles()}
 	var rules deleting.KeepRules
 	if j.Keeps() && noVault == nil {
 		var err error
-		rules, err = keepRulesOf(a, j, p)
+		rules, err = w.keepRulesOf(a, j, p)
 		found = append(found, err)
 		if g, err := ledger.ReadGrant(p.Grant); len(p.Identities) == 0 || err == nil && g.Rights != ledger.Full {
 			found = append(found, errors.New("keep rules need a device that may read and delete; run holdfast forget on a machine with full rights"))
@@ -99,9 +99,9 @@ func checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error
 	return rules.Check(j)
 }
 
-func checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
+func (w Work) checkSources(ctx context.Context, a *cli.App, j jobs.Job) (failed error) {
 	dir := workdir.Dir(j.Dir())
-	failed = backupcmd.CheckJob(ctx, a, j)
+	failed = w.CheckBackup(ctx, a, j)
 	var found []error
 	if command := j.Values("command"); len(command) > 0 && failed == nil { // backup looks only for a bare name
 		_, err := dir.LookPath(command[0])

@@ -10,10 +10,10 @@ import (
 )
 
 // previewExpiry asks forget how many snapshots a job's keep rules let go, and when the oldest that they keep was made.
-func previewExpiry(ctx context.Context, a *cli.App, j jobs.Job) (expiring int, oldest time.Time, _ error) {
+func (w Work) previewExpiry(ctx context.Context, a *cli.App, j jobs.Job) (expiring int, oldest time.Time, _ error) {
 	step := a.ForStep("")
 	step.DiscardResults()
-	choice, err := previewRules(ctx, step, j)
+	choice, err := w.previewRules(ctx, step, j)
 	expiring, oldest = countExpiry(choice)
 	return expiring, oldest, err
 }

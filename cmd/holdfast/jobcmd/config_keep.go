@@ -6,7 +6,6 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
-	"holdfast/cmd/holdfast/releasecmd"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
@@ -18,8 +17,8 @@ import (
 )
 
 // keepRulesOf reads a job's keep rules as forget does. It asks no node.
-func keepRulesOf(a *cli.App, j jobs.Job, p local.Profile) (deleting.KeepRules, error) {
-	rules, err := releasecmd.ReadJobRules(a, j, p)
+func (w Work) keepRulesOf(a *cli.App, j jobs.Job, p local.Profile) (deleting.KeepRules, error) {
+	rules, err := w.ReadRules(a, j, p)
 	if err != nil {
 		return deleting.KeepRules{}, err
 	}
@@ -40,7 +39,7 @@ func (e *examination) unheld(j jobs.Job) {
 	if err != nil || !j.Keeps() {
 		return
 	}
-	r, err := keepRulesOf(e.a, j, p)
+	r, err := e.work.keepRulesOf(e.a, j, p)
 	if err != nil || r.Charter.Expiry == (ledger.Expiry{}) {
 		return
 	}

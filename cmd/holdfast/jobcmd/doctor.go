@@ -23,7 +23,7 @@ import (
 	"holdfast/vault/view/mount"
 )
 
-func DoctorCommand(a *cli.App) *cobra.Command {
+func (w Work) DoctorCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "doctor", Short: "check that this machine is set up well for backups", Args: cli.Exactly(0),
 		Long: "Checks the keys, cache, members, clock, grant and quota of every vault on this machine, or of the one\n" +
@@ -36,7 +36,7 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			e := &examination{a: a, home: h, onDisk: findKits(c.Context(), h)}
+			e := &examination{work: w, a: a, home: h, onDisk: findKits(c.Context(), h)}
 			if files, err := FindJobs(c); err == nil { // the check of the jobs reports that
 				e.config = files.Config
 			}
@@ -56,6 +56,7 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 
 // examination prints findings as they are made.
 type examination struct {
+	work   Work
 	a      *cli.App
 	home   local.Home
 	config string // holdfast.toml

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health"
@@ -32,7 +33,7 @@ func (e *examination) jobs(c *cobra.Command) {
 }
 
 func (e *examination) configuration(c *cobra.Command, f unattended.JobFiles) {
-	all, err := LoadJobs(f.Config, nil)
+	all, err := jobrun.Load(f.Config, nil)
 	if err != nil {
 		e.failed("configuration", err)
 	}
@@ -41,7 +42,7 @@ func (e *examination) configuration(c *cobra.Command, f unattended.JobFiles) {
 		if j.Value("vault") == "" {
 			j.Override("vault", os.Getenv(cli.EnvVault), "environment: "+cli.EnvVault)
 		}
-		if err := checkJob(c.Context(), e.a, f.Book, j); err != nil {
+		if err := e.work.checkJob(c.Context(), e.a, f.Book, j); err != nil {
 			e.failed("configuration", err)
 			continue
 		}
@@ -60,7 +61,7 @@ func (e *examination) configuration(c *cobra.Command, f unattended.JobFiles) {
 
 // runs checks a job's past runs, and that its timer will find it again. Stopped says that the timer has a finding.
 func (e *examination) runs(s jobs.State, stopped bool) {
-	switch _, err := LoadJobs(s.File, []string{s.Name}); {
+	switch _, err := jobrun.Load(s.File, []string{s.Name}); {
 	case s.Alarm() != "":
 		e.note(node.Bad, "schedule", health.JobNext(s), "%s", health.JobText(s))
 	case err != nil && !s.Schedule.IsZero():

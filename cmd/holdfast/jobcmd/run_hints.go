@@ -1,15 +1,19 @@
 package jobcmd
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/backupcmd"
-	"holdfast/cmd/holdfast/cli"
+	"holdfast/app/backup"
+	"holdfast/app/diagnosis"
+	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/health"
+	"holdfast/internal/notify"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/snapshot"
@@ -38,7 +42,7 @@ func rerun(j jobs.Job) remedy.Command { return remedy.Command{"run", j.Name} }
 func planForJob(j jobs.Job, err error) remedy.Plan {
 	mend := func(text string) remedy.Remedy { return remedy.Remedy{Text: text + ", then", Command: rerun(j)} }
 	edit := func(change string) string { return change + " in " + j.File }
-	unread, isUnread := errors.AsType[backupcmd.SourcesError](err)
+	unread, isUnread := errors.AsType[backup.SourcesError](err)
 	switch {
 	case errors.Is(err, jobs.ErrHook):
 		first, _ := errors.AsType[jobs.HookError](err)
@@ -96,6 +100,28 @@ func isWorthAlarm(err error) bool {
 
 // wholeHint returns all that the terminal shows as the hint of a failure.
 func wholeHint(err error, hint remedy.Plan) remedy.Remedy {
-	more, has := errors.AsType[cli.MoreHint](err)
+	more, has := errors.AsType[diagnosis.MoreHint](err)
 	return remedy.Stepf("%v%v", hint, more.Step.After("; ").OnlyIf(has))
+}
+
+// Explain gives the failure of a job's work its exit code and its hint.
+func (r jobRun) Explain(ctx context.Context, j jobs.Job, err error) error {
+	switch {
+	case ctx.Err() != nil, errors.Is(err, jobs.ErrSignal):
+		if errors.Is(err, jobs.ErrHook) {
+			r.a.Warn("%v", err)
+		}
+		if errors.As(err, new(jobs.AfterError)) {
+			err = exit.WithRemedy(err, exit.Failed, jobrun.AfterHookFailed(j.Name))
+		}
+		return exit.InterruptedError{Err: err}
+	case errors.Is(err, jobs.ErrTimeout), errors.Is(err, jobs.ErrHook):
+		return forJob(j, exit.WithHint(err, exit.Failed, ""))
+	case j.Keeps() && !errors.As(err, new(jobs.UnreadError)) && slices.Contains([]exit.Kind{exit.Unread, exit.Below}, exit.Explain(err).Exit):
+		const skipped = health.KeepRulesSkipped
+		err = notify.WithCause(err, strings.TrimPrefix(notify.Cause(err)+"; "+skipped, "; "))
+	case exit.Explain(err).Exit == exit.Usage:
+		return misconfigured(j, err)
+	}
+	return forJob(j, err)
 }

@@ -5,34 +5,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/app/diagnosis"
-	"holdfast/app/messages"
+	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/cmd/holdfast/watchcmd"
 	"holdfast/health"
-	"holdfast/health/lossalarm"
-	"holdfast/internal/concern"
-	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/shell"
 	"holdfast/p2p"
 	"holdfast/p2p/denial"
 	"holdfast/p2p/poll"
 	"holdfast/vault/failure"
 	"holdfast/vault/jobs"
-	"holdfast/vault/news"
 )
 
 // jobEventMessage is sent on a route by run and schedule check, for a job's alarm and for its end.
@@ -48,8 +40,8 @@ type jobEventMessage struct {
 
 func (jobEventMessage) MessageType() string { return "news" }
 
-// jobEvent is a job's alarm, or without one its recovery.
-func jobEvent(s jobs.State) notify.Message {
+// Alarm is a job's alarm, or without one its recovery.
+func (jobRun) Alarm(s jobs.State) notify.Message {
 	host := cli.Hostname()
 	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(s.Now), announce.JobMessageOf(s), unattended.OriginOf(s.Vault)}
 	if alarms := health.OfJobs([]jobs.State{s}); len(alarms) > 0 {
@@ -61,20 +53,10 @@ func jobEvent(s jobs.State) notify.Message {
 	return m.Wrap(m.Kind, m.Open, m.Message, m)
 }
 
-// withCurrentRoutes prefers the routes in a job's file to the stored ones. A job whose record names no file is looked up in config.
-func withCurrentRoutes(s jobs.State, config string) jobs.State {
-	if current, unread := LoadJobs(cmp.Or(s.File, config), []string{s.Name}); unread == nil {
-		s.File, s.Notify = current[0].File, current[0].Notify()
-	}
-	return s
-}
-
-// describeFailure returns failureText for the vault of a run.
-func describeFailure(a *cli.App) func(error) string {
-	return func(failed error) string {
-		store := a.Situation()
-		return a.Sprintf("%v", failureText(failed, store.Alone || store.Elsewhere))
-	}
+// Describe returns failureText for the vault of a run.
+func (r jobRun) Describe(failed error) string {
+	store := r.a.Situation()
+	return r.a.Sprintf("%v", failureText(failed, store.Alone || store.Elsewhere))
 }
 
 // failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
@@ -104,7 +86,7 @@ func failureText(failed error, isStore bool) remedy.Remedy {
 	if afterFailed && !strings.Contains(text, prose.OneLine(after.Error())) {
 		text += "; " + prose.OneLine(after.Error())
 	}
-	for _, cause := range slices.Compact([]string{cmp.Or(notify.Cause(failed), hookOutput(failed)), hookOutput(after)}) {
+	for _, cause := range slices.Compact([]string{cmp.Or(notify.Cause(failed), jobrun.HookOutput(failed)), jobrun.HookOutput(after)}) {
 		if cause != "" {
 			text += "; " + cause
 		}
@@ -121,15 +103,17 @@ func adviceText(failed error, hint remedy.Plan) remedy.Remedy {
 	return wholeHint(failed, hint).After(health.FirstStep).OnlyIf(isNeeded)
 }
 
-// findDiskAdvice returns adviceText for a failure that a faulty folder of the store has caused.
-func findDiskAdvice(a *cli.App) func(error) string {
-	return func(failed error) string {
-		if !errors.As(failed, new(diagnosis.FolderError)) || !a.Situation().HasFault() {
-			return ""
-		}
-		return a.Sprintf("%v", adviceText(failed, exit.Explain(failed).Hint))
+// DiskAdvice returns adviceText for a failure that a faulty folder of the store has caused.
+func (r jobRun) DiskAdvice(failed error) string {
+	if !errors.As(failed, new(diagnosis.FolderError)) || !r.a.Situation().HasFault() {
+		return ""
 	}
+	return r.a.Sprintf("%v", adviceText(failed, exit.Explain(failed).Hint))
 }
+
+func (jobRun) ExitName(failed error) string { return exit.Explain(failed).Exit.Name }
+
+func (r jobRun) LacksNodes(failed error) bool { return r.a.Diagnosis().LacksNodes(failed) }
 
 // subjectOf says in the owner's words why a run has failed, where its error names only a step of a protocol.
 func subjectOf(k exit.Kind) string {
@@ -148,134 +132,17 @@ func subjectOf(k exit.Kind) string {
 	return ""
 }
 
-// hookOutput returns the last lines of the first hook that has failed.
-func hookOutput(err error) string {
-	hook, _ := errors.AsType[shell.Failure](err)
-	return notify.LastLines(hook.Script, hook.Output)
-}
-
-// sendersOf returns a function for each route of a job's alarm or recovery. A monitor learns of the recovery by ping-success.
-func sendersOf(ctx context.Context, s jobs.State) map[string]func() error {
-	routes := unattended.RoutesOf(s.Setup)
-	if url := s.Notify.PingFailure; url != "" && s.Alarm() != "" {
-		routes = append(routes, notify.PingRoute(url))
-	}
-	senders := map[string]func() error{}
-	for _, r := range routes {
-		senders[r.Name] = func() error { return r.Send(ctx, jobEvent(s)) }
-	}
-	return senders
-}
-
-// tellUnrecorded sends the alarm of a run that cannot be recorded, as when its name belongs to another file.
-func tellUnrecorded(ctx context.Context, a *cli.App, j jobs.Job, failure error) {
-	now := a.Clock()
-	s := jobs.State{Name: j.Name, Now: now, Setup: jobSetup(j), Runs: jobs.Runs{Started: now, Ended: now, Error: prose.OneLine(failure.Error())}}
-	for _, send := range sendersOf(ctx, s) {
-		if err := send(); err != nil {
-			a.WarnAs(messages.WarnNotSent, "send the alarm of job %s: %v", j.Name, err)
-		}
-	}
-}
-
-// tellJob sends a job's alarm, or its end, where that was not sent yet.
-func tellJob(ctx context.Context, book jobs.Book, s jobs.State) error {
-	senders := sendersOf(ctx, s)
-	maps.DeleteFunc(senders, func(route string, _ func() error) bool { return health.OnlyEmptied(s) && knowsOfLoss(route, s) })
-	if err := book.Tell(s, senders); err != nil {
-		return fmt.Errorf("send the alarm of job %s: %w", s.Name, err)
-	}
-	if err := book.TellRecovery(s, senders); err != nil {
-		return fmt.Errorf("announce the recovery of job %s: %w", s.Name, err)
-	}
-	return nil
-}
-
-// knowsOfLoss reports whether a route has a standing alarm about a loss from after the job's last success.
-func knowsOfLoss(route string, s jobs.State) bool {
-	h, noHome := cli.Home()
-	vault, noVault := ident.ParseCID(s.Vault)
-	if noHome != nil || noVault != nil {
-		return false
-	}
-	teller := concern.Teller{File: string(news.Watched(h, vault)) + "-told"}
-	return teller.HasTold(route, lossalarm.SuddenLoss, s.Succeeded)
-}
-
-// forwardFor returns what sends the warnings of a backup on its job's routes, each once.
-func forwardFor(a *cli.App, j jobs.Job) func(context.Context, ident.CID, []news.News) {
-	return func(ctx context.Context, vault ident.CID, all []news.News) {
-		if err := watchcmd.ForwardEnds(ctx, a, j.Name, vault, unattended.RoutesOf(jobSetup(j)), all); err != nil {
-			a.WarnAs(messages.WarnNotSent, "job %s: send a warning: %v", j.Name, err)
-		}
-	}
-}
-
-// newsRoutes are those of the [notify] at the top of a job's file, or else the job's own.
-func newsRoutes(book jobs.Book, s jobs.Setup) []notify.Route {
-	if shared, _ := book.Shared(s.File); shared.Notify.Config().HasRoute() { // a broken file has its own alarm
-		return unattended.RoutesOf(shared)
-	}
-	return unattended.RoutesOf(s)
-}
-
-// forwardNews sends the requests, charter changes and drill alarms of the jobs' vaults. A vault that
-// cannot be reached is a warning; the error is that of the routes.
-func forwardNews(ctx context.Context, a *cli.App, book jobs.Book, all ...jobs.State) (failed error) {
-	routes := newsRoutesByVault(book, all)
-	for _, vault := range slices.Sorted(maps.Keys(routes)) {
-		if _, isAway := thisstore.UnmountedBy(a, vault); !isAway {
-			_, err := forwardNewsOf(ctx, a, vault, routes[vault])
-			failed = errors.Join(failed, err)
-		}
-	}
-	return failed
-}
-
-// checkVaults is forwardNews for the hourly check, which lets a store sleep.
-func checkVaults(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.State) (failed error) {
-	routes := newsRoutesByVault(book, all)
-	for _, vault := range slices.Sorted(maps.Keys(routes)) {
-		check := thisstore.BeginCheck(a, "jobs", vault)
-		if check.SparesSleep(ctx) {
-			continue
-		}
-		isSeen, err := forwardNewsOf(ctx, a, vault, routes[vault])
-		if isSeen && err == nil {
-			check.Done()
-		}
-		failed = errors.Join(failed, err)
-	}
-	return failed
-}
-
-func newsRoutesByVault(book jobs.Book, all []jobs.State) map[string][]notify.Route {
-	routes := map[string][]notify.Route{}
-	for _, s := range all {
-		routes[s.Vault] = unattended.AddRoutes(routes[s.Vault], newsRoutes(book, s.Setup))
-	}
-	return routes
-}
-
-func forwardNewsOf(ctx context.Context, a *cli.App, vault string, routes []notify.Route) (isSeen bool, _ error) {
-	unseen, err := watchcmd.ForwardNews(ctx, a, vault, routes)
-	if unseen != nil {
-		a.Warn("%v", unseen)
-	}
-	return unseen == nil && ctx.Err() == nil, err
-}
-
 // routesToTest returns a job's routes, its monitor's log, and the routes of its vault's news.
-func routesToTest(a *cli.App, book jobs.Book, j jobs.Job) []notify.Route {
+func (w Work) routesToTest(a *cli.App, book jobs.Book, j jobs.Job) []notify.Route {
 	routes, untested := j.NotifyConfig().TestRoutes(unattended.ShellFor(j.File))
 	for _, url := range untested {
 		a.Say("job %s: %s is not called: the monitor would take a test for a result", j.Name, url)
 	}
-	return unattended.AddRoutes(routes, newsRoutes(book, jobSetup(j)))
+	return notify.AddRoutes(routes, w.runner(a, book).NewsRoutes(jobSetup(j)))
 }
 
-func testRoutes(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error {
-	routes := routesToTest(a, book, j)
+func (w Work) testRoutes(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error {
+	routes := w.routesToTest(a, book, j)
 	if len(routes) == 0 {
 		return misconfigured(j, errors.New("notify has no exec, webhook or mail to test"))
 	}
@@ -286,11 +153,11 @@ func testRoutes(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) err
 }
 
 // testInstalledRoutes sends one test message on each route, however many jobs share it.
-func testInstalledRoutes(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job) {
+func (w Work) testInstalledRoutes(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job) {
 	var tested []notify.Route
 	for _, j := range all {
 		before := len(tested)
-		tested = unattended.AddRoutes(tested, routesToTest(a, book, j))
+		tested = notify.AddRoutes(tested, w.routesToTest(a, book, j))
 		unattended.TestInstalled(ctx, a, tested[before:], unattended.TestMessage(jobSetup(j).Vault, j.Name), a.Sprintf("%v", remedy.Command{"config", "check", "--notify"}))
 	}
 }
@@ -313,13 +180,4 @@ func checkWithoutJobs(c *cobra.Command, a *cli.App, test bool) error {
 	}
 	a.Say("[notify] is valid; the file has no job, so requests to delete reach it only through a watch: %v", remedy.Command{"watch", "install"})
 	return nil
-}
-
-// pingJob calls one of a job's ping URLs. A monitor that is down does not fail the backup.
-func pingJob(ctx context.Context, a *cli.App, j jobs.Job, key string) {
-	if url := j.Value(key); url != "" {
-		if err := notify.PingRoute(url).Send(ctx, notify.Message{}); err != nil {
-			a.Warn("job %s: %s: %v", j.Name, key, err)
-		}
-	}
 }

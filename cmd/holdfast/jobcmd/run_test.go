@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/announce"
+	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/clitest"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
@@ -24,7 +25,7 @@ func TestMissedJobTakesEveryRoute(t *testing.T) {
 	smtp, mails := clitest.MailServer(t)
 	s := jobs.State{Name: "shop", Now: time.Now(), Timer: jobs.Timer{Schedule: jobs.Hourly(0), Since: time.Now().Add(-5 * time.Hour)}}
 	s.Notify = jobs.Notify{Webhook: web.URL + "/SECRET", PingFailure: web.URL + "/SECRET/fail", Mail: []string{"anna@example.org"}, SMTP: smtp}
-	if err := tellJob(t.Context(), jobs.OpenBook(t.TempDir()), s); err != nil || len(calls) != 2 {
+	if err := (Work{}).runner(&cli.App{}, jobs.OpenBook(t.TempDir())).Tell(t.Context(), s); err != nil || len(calls) != 2 {
 		t.Fatal(len(calls), err)
 	}
 	got := strings.Join([]string{<-calls, <-calls, <-mails}, "\n")

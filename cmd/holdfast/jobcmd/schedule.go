@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/timer"
@@ -20,13 +20,13 @@ import (
 	"holdfast/vault/jobs"
 )
 
-func ScheduleCommand(a *cli.App) *cobra.Command {
+func (w Work) ScheduleCommand(a *cli.App) *cobra.Command {
 	c := cli.Group(&cobra.Command{
 		Use: "schedule", Short: "run the jobs of holdfast.toml at their times",
 		Example: "  holdfast schedule install\n  holdfast schedule list",
 	})
 	unattended.ConfigFlag(c.PersistentFlags(), new(string))
-	c.AddCommand(scheduleInstall(a), scheduleList(a), scheduleCheck(a), scheduleRemove(a))
+	c.AddCommand(w.scheduleInstall(a), scheduleList(a), w.scheduleCheck(a), scheduleRemove(a))
 	return c
 }
 
@@ -45,7 +45,7 @@ func scheduleList(a *cli.App) *cobra.Command {
 			if absent(f.Config) {
 				return nil
 			}
-			all, err := LoadJobs(f.Config, nil)
+			all, err := jobrun.Load(f.Config, nil)
 			for _, j := range all {
 				s, _ := f.Book.State(j.Name, a.Clock())
 				warnUninstalled(a, j, s)
@@ -88,7 +88,7 @@ func listOtherTimers(ctx context.Context, a *cli.App) error {
 	return err
 }
 
-func scheduleCheck(a *cli.App) *cobra.Command {
+func (w Work) scheduleCheck(a *cli.App) *cobra.Command {
 	var exitCode bool
 	c := &cobra.Command{
 		Use: "check", Short: "send the alarms of failed, killed and missed runs", Args: cli.Exactly(0), Example: "  holdfast schedule check --exit-code",
@@ -103,19 +103,8 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 				return err
 			}
 			a.Silent = a.Twice
-			finishKilledJobs(c.Context(), a, f.Book)
-			all := f.Book.Look(a.Clock())
-			listJobs(a, all)
-			for i, s := range all {
-				all[i] = withCurrentRoutes(s, f.Config)
-				err = errors.Join(err, s.Unread, tellJob(c.Context(), f.Book, all[i]))
-			}
-			awake := slices.DeleteFunc(slices.Clone(all), func(s jobs.State) bool { return thisstore.Rests(a, s.Vault) })
-			err = errors.Join(err, checkVaults(c.Context(), a, f.Book, awake))
-			if retryJobs(c.Context(), a, f.Book, all) {
-				all = f.Book.Look(a.Clock())
-			}
-			if copyAfterCheck(c.Context(), a, f.Book, awake); err != nil {
+			all, err := w.runner(a, f.Book).Check(c.Context(), f.Config)
+			if err != nil {
 				return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again: it sends the rest")
 			}
 			if exitCode {

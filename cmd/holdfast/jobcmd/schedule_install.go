@@ -23,7 +23,7 @@ import (
 // noScheduler installs nothing: another program starts the jobs, and holdfast expects their runs.
 const noScheduler timer.Scheduler = "none"
 
-func scheduleInstall(a *cli.App) *cobra.Command {
+func (w Work) scheduleInstall(a *cli.App) *cobra.Command {
 	var f unattended.Flags
 	var repair bool
 	c := &cobra.Command{
@@ -43,14 +43,14 @@ func scheduleInstall(a *cli.App) *cobra.Command {
 			if a.Vault != "" || c.Flags().Changed("retry-lock") {
 				return exit.Usagef("a timer takes its settings from the file; set vault and retry-lock there")
 			}
-			all, err := schedulable(a, c, book, all)
+			all, err := w.schedulable(a, c, book, all)
 			if err != nil {
 				return err
 			}
 			if err = InstallJobs(c.Context(), a, book, all, f); err == nil && !f.Dry {
 				unattended.FollowProgram(c.Context(), a)
 				warnWithoutRoute(a, all)
-				testInstalledRoutes(c.Context(), a, book, all)
+				w.testInstalledRoutes(c.Context(), a, book, all)
 			}
 			return err
 		}),
@@ -71,10 +71,10 @@ func scheduleInstall(a *cli.App) *cobra.Command {
 }
 
 // schedulable checks the jobs that have a schedule as a timer will run them: without this shell's choice of vault.
-func schedulable(a *cli.App, c *cobra.Command, book jobs.Book, all []jobs.Job) (chosen []jobs.Job, err error) {
+func (w Work) schedulable(a *cli.App, c *cobra.Command, book jobs.Book, all []jobs.Job) (chosen []jobs.Job, err error) {
 	for _, j := range all {
 		if !j.Schedule.IsZero() {
-			chosen, err = append(chosen, j), errors.Join(err, checkJob(c.Context(), a, book, j))
+			chosen, err = append(chosen, j), errors.Join(err, w.checkJob(c.Context(), a, book, j))
 		} else if c.Flags().NArg() > 0 {
 			err = errors.Join(err, misconfigured(j, errors.New("it has no schedule")))
 		} else {

@@ -28,7 +28,7 @@ const (
 	cleanUpLimit = 30 * time.Second
 )
 
-func DemoCommand(a *cli.App) *cobra.Command {
+func DemoCommand(a *cli.App, disposable Disposable) *cobra.Command {
 	var s3, platform bool
 	var listen string
 	var size platformSize
@@ -56,7 +56,7 @@ func DemoCommand(a *cli.App) *cobra.Command {
 			ctx, stop := cli.UntilOrphaned(c.Context())
 			defer stop()
 			if s3 {
-				return demoS3(ctx, a, listen)
+				return demoS3(ctx, a, disposable, listen)
 			} else if platform {
 				return demoPlatform(ctx, a, size)
 			}

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/cmd/holdfast/servecmd"
+	"holdfast/cmd/holdfast/gateways"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/system/sockets"
@@ -29,12 +29,15 @@ type demoS3Message struct {
 // MessageType implements cli.Message.
 func (demoS3Message) MessageType() string { return "demo_s3" }
 
+// Disposable returns serve s3 at an address, for a vault that is thrown away afterwards.
+type Disposable func(listen string) (serve func(context.Context, *cli.App) error, _ error)
+
 // demoS3 serves a new vault on a new network until ctx ends, and then removes both.
-func demoS3(ctx context.Context, a *cli.App, listen string) (err error) {
+func demoS3(ctx context.Context, a *cli.App, disposable Disposable, listen string) (err error) {
 	if listen == "" {
-		listen = freeOrAny(ctx, servecmd.S3Listen)
+		listen = freeOrAny(ctx, gateways.S3Listen)
 	}
-	serve, err := servecmd.Disposable(listen)
+	serve, err := disposable(listen)
 	if err != nil {
 		return err
 	}

@@ -29,20 +29,8 @@ import (
 	"holdfast/vault/local"
 )
 
-// AddOptions are the argument and the flags of offsite add.
-type AddOptions struct {
-	Address              string // or a friend's line
-	Name                 string // of a friend
-	KeyFile              string
-	Yes, NoLocks, NoCopy bool
-	Upload               *int64         // nil leaves the limit as it is
-	OverdueAfter         *time.Duration // likewise
-
-	TypedKey fromcopy.TypedKey // is tried before the command asks for a key
-}
-
 // Add adds a copy to the app's vault, as holdfast offsite add does.
-func Add(ctx context.Context, a *cli.App, o AddOptions) error {
+func Add(ctx context.Context, a *cli.App, o fromcopy.AddOptions) error {
 	add := &adding{App: a, AddOptions: o}
 	return a.Advised(ctx, "offsite add", add.run(ctx))
 }
@@ -50,7 +38,7 @@ func Add(ctx context.Context, a *cli.App, o AddOptions) error {
 // adding is one run of offsite add.
 type adding struct {
 	*cli.App
-	AddOptions
+	fromcopy.AddOptions
 	dryRun bool
 	calls  callFlags
 

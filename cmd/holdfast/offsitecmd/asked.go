@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"holdfast/cmd/holdfast/fromcopy"
-	"holdfast/internal/prose"
 	"holdfast/offsite/destination"
 	"holdfast/offsite/remote"
 )
@@ -21,7 +20,7 @@ func (r *running) addAsked(ctx context.Context) error {
 	}
 	at := fromcopy.Destination{Address: asked.Address, KeyFile: asked.KeyFile, Line: asked.Line}
 	if err = at.VetAsked(ctx, r.App, r.config.Home, r.config.Profile); err != nil {
-		err = errors.Join(explain(err, asked.Address), NoteNotAdded(book, err))
+		err = errors.Join(explain(err, asked.Address), book.NoteNotAdded(err))
 	} else {
 		err = r.tryAsked(ctx, book, asked)
 	}
@@ -42,22 +41,11 @@ func removeAsked(book destination.Book, which string) (destination.Asked, bool, 
 
 // tryAsked leaves the copying to the run, and notes a failure.
 func (r *running) tryAsked(ctx context.Context, book destination.Book, asked destination.Asked) error {
-	err := Add(ctx, automatic(r.App, r.config.Profile.Name), AddOptions{
+	err := Add(ctx, automatic(r.App, r.config.Profile.Name), fromcopy.AddOptions{
 		Address: cmp.Or(asked.Line, asked.Address.String()), KeyFile: asked.KeyFile, NoLocks: asked.NoLocks, Yes: true, NoCopy: true,
 	})
 	if err == nil {
 		return book.Settle(asked.Address)
 	}
-	return errors.Join(err, NoteNotAdded(book, err))
-}
-
-// NoteNotAdded gives the alarm about a copy that is still to be added its cause.
-func NoteNotAdded(book destination.Book, cause error) error {
-	const maxCause = 400
-	asked, found, err := book.Asked()
-	if !found {
-		return err
-	}
-	asked.Failure = prose.Cut(prose.OneLine(cause.Error()), maxCause)
-	return book.Ask(asked)
+	return errors.Join(err, book.NoteNotAdded(err))
 }

@@ -12,7 +12,6 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/cmd/holdfast/progress"
-	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault"
@@ -97,7 +96,7 @@ func (a *answering) answer(ctx context.Context) error {
 		}
 	}
 	before := a.session.Replica.Charter().CID()
-	err := vaultcmd.ReportOn(ctx, a.App, a.session, a.free.yes, func() (charters.Changed, error) {
+	err := a.reportOn(ctx, a.App, a.session, a.free.yes, func() (charters.Changed, error) {
 		return a.session.Charters.Change(ctx, a.kit.Entropy, charters.Change{Renew: true})
 	})
 	if err != nil || a.session.Replica.Charter().CID() == before {

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
+	"holdfast/cmd/holdfast/vaulttext"
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/remedy"
@@ -22,7 +23,7 @@ import (
 )
 
 // Command returns holdfast offsite.
-func Command(a *cli.App) *cobra.Command {
+func Command(a *cli.App, reportOn vaulttext.ReportOn) *cobra.Command {
 	c := &cobra.Command{
 		Use: "offsite", Short: "keep a copy at a friend, in a locked bucket, or on disks",
 		Long: "An off-site copy has all of a vault, encrypted, and follows each backup.\n" +
@@ -30,7 +31,7 @@ func Command(a *cli.App) *cobra.Command {
 			"destroy it for 60 days. To restore from it, see holdfast recover --offsite.",
 		Example: "  holdfast offsite add s3:https://s3.example.com/shop-copy --key-file key.txt\n  holdfast offsite add /media/usb-monday\n  holdfast offsite list",
 	}
-	c.AddCommand(addCommand(a), runCommand(a), stopCommand(a), withVerbose(a, listCommand(a)), removeCommand(a), checkCommand(a))
+	c.AddCommand(addCommand(a), runCommand(a, reportOn), stopCommand(a), withVerbose(a, listCommand(a)), removeCommand(a), checkCommand(a))
 	return cli.Group(c)
 }
 

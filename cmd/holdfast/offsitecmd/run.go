@@ -18,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/unattended"
+	"holdfast/cmd/holdfast/vaulttext"
 	"holdfast/gateway"
 	"holdfast/health"
 	"holdfast/internal/prose"
@@ -29,6 +30,8 @@ import (
 // running is one run of offsite run, or the first copy of offsite add.
 type running struct {
 	*cli.App
+	reportOn vaulttext.ReportOn // only for a run that answers a branch
+
 	config          offsite.Config
 	asked           bool // for one copy, so its disk is expected
 	upload          cli.LineRate
@@ -42,8 +45,8 @@ type running struct {
 	toldOfHalf bool  // see adding
 }
 
-func runCommand(a *cli.App) *cobra.Command {
-	r := &running{App: a}
+func runCommand(a *cli.App, reportOn vaulttext.ReportOn) *cobra.Command {
+	r := &running{App: a, reportOn: reportOn}
 	c := &cobra.Command{
 		Use: "run [ADDRESS|NAME|ID]", Short: "bring the copies up to date, and renew their locks", Args: cli.Between(0, 1),
 		Long: "Commands that store data, jobs and gateways do this by themselves. A run first\n" +

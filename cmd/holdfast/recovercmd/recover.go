@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/vaulttext"
 	"holdfast/health/situation"
@@ -47,8 +47,8 @@ type recoverFlags struct {
 	guardians         []string
 	lines             []invitation.Envelope // what guardians holds
 	pointer           string
-	published         access.Published        // what pointer names
-	restore           restorecmd.RestoreFlags // of all hosts; restore.options.Target is --target, and may be empty
+	published         access.Published // what pointer names
+	restore           restoring.Flags  // of all hosts; restore.options.Target is --target, and may be empty
 	plan              *plan
 
 	early     *access.Secrets // that were read before the place of the data was known
@@ -56,7 +56,7 @@ type recoverFlags struct {
 }
 
 func RecoverCommand(a *cli.App) *cobra.Command {
-	f := recoverFlags{restore: restorecmd.RestoreFlags{AllHosts: true, ReportAll: true}, plan: &plan{App: a}}
+	f := recoverFlags{restore: restoring.Flags{AllHosts: true, ReportAll: true}, plan: &plan{App: a}}
 	c := &cobra.Command{
 		Use: "recover [VAULT] [--phrase-file FILE | --guardian LINE --guardian LINE | --share FILE --share FILE]", Short: "recover a vault on a new machine, with the kit or with guardians", Args: cli.Between(0, 1),
 		Long: "Finds the vault, verifies its history from its beginning, reports whether newer snapshots\n" +
@@ -185,7 +185,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 
 // restoreOnline restores all hosts from the nodes, and names the next steps.
 func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st poll.Standing) error {
-	err := restorecmd.RestoreIn(ctx, f.plan.App, s, st, catalog.Latest, f.restore)
+	err := restoring.RestoreIn(ctx, f.plan.App, s, st, catalog.Latest, f.restore)
 	err = f.plan.finish(ctx, err, func() []settings.Machine {
 		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // setup reports that
 		return machines

@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/progress"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -174,7 +174,7 @@ func (d *deadDisks) toInspect(ctx context.Context, f offlineFlags) (recoverable,
 }
 
 func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {
-	d.Annotatef("%s: %s\n", restorecmd.Whose(snap), snaps.SourceText(snap))
+	d.Annotatef("%s: %s\n", restoring.Whose(snap), snaps.SourceText(snap))
 	d.tellProof(ctx, snap, sub)
 	var passed atomic.Int64
 	how := offline.Inspection{ReadData: readData, Passed: func(n int64) { passed.Add(n) }}

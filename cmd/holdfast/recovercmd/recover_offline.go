@@ -15,7 +15,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/recovery/offline"
@@ -252,7 +252,7 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 	src.Machines = sync.OnceValue(func() []settings.Machine { return settings.OfDisks(d.Vault) })
 	var incomplete []catalog.Snapshot
 	src.Lacking = func(snap catalog.Snapshot) { incomplete = append(incomplete, snap) }
-	err := restorecmd.RestoreFrom(d.App, src, f.restore, func(r *restorecmd.Restoring) error {
+	err := restoring.RestoreFrom(d.App, src, f.restore, func(r *restoring.Restoring) error {
 		if f.snapshot != "" {
 			return d.restoreNamed(ctx, r, f.snapshot)
 		}
@@ -268,7 +268,7 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 	return d.lost(ctx, incomplete, errMissing)
 }
 
-func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
+func (d *deadDisks) restoreSource() (src restoring.RestoreSource) {
 	if h, err := cli.Home(); err == nil { // a rescue system may have none
 		src.Home = h
 	}
@@ -293,12 +293,12 @@ func (d *deadDisks) standingSnapshots(context.Context) (all []catalog.Snapshot) 
 	return all
 }
 
-func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, arg string) error {
+func (d *deadDisks) restoreNamed(ctx context.Context, r *restoring.Restoring, arg string) error {
 	snap, sub, err := d.named(arg)
 	if err != nil {
 		return err
 	}
-	r.Annotatef("%s\n", restorecmd.Whose(snap))
+	r.Annotatef("%s\n", restoring.Whose(snap))
 	d.tellProof(ctx, snap, sub)
 	ref, _ := snaps.SplitRef(arg)
 	if ref == catalog.Latest {
@@ -312,7 +312,7 @@ func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, a
 	return d.unsearched()
 }
 
-func (d *deadDisks) restoreNewest(ctx context.Context, r *restorecmd.Restoring) error {
+func (d *deadDisks) restoreNewest(ctx context.Context, r *restoring.Restoring) error {
 	choice, err := d.newest(ctx, false)
 	for _, snap := range choice.Lost {
 		r.Run.Lose(snap.Snapshot, errSnapshotLost(snap))

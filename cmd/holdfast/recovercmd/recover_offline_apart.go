@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 )
 
 // checkApart refuses paths inside a volume.
-func (d *deadDisks) checkApart(f restorecmd.RestoreFlags, copyTo string) error {
+func (d *deadDisks) checkApart(f restoring.Flags, copyTo string) error {
 	if err := d.apart.Check(d.set, f.Options.Target, f.Report, copyTo); err != nil {
 		return exit.UsageError(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"holdfast/bucket/tablestore"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
@@ -157,7 +157,7 @@ func (d *deadDisks) restoreBucket(ctx context.Context, t *offline.Table, f offli
 		return tree.Lend(), nil
 	}
 	src.BucketPast = d.BucketPast(f.bucket, f.time)
-	return restorecmd.RestoreFrom(d.App, src, f.restore, func(r *restorecmd.Restoring) error {
+	return restoring.RestoreFrom(d.App, src, f.restore, func(r *restoring.Restoring) error {
 		if t.Doubt != nil {
 			r.Run.Lose(catalog.Snapshot{}, t.Doubt)
 		}

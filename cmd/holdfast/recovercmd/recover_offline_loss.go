@@ -9,7 +9,7 @@ import (
 	"holdfast/vault/catalog"
 )
 
-// Examiner implements inspectcmd.Found.
+// Examiner implements snaps.Found.
 func (d *deadDisks) Examiner() catalog.Examiner {
 	inUse := sync.OnceValue(func() (all []catalog.Snapshot) { // none, unless one of them lists a loss
 		for _, s := range d.Listed() {

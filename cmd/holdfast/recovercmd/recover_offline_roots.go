@@ -17,7 +17,7 @@ import (
 	"holdfast/bucket/roots"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/outfile"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/gateway/ipfs"
 	"holdfast/gateway/ipfs/dag"
 	"holdfast/internal/prose"
@@ -173,7 +173,7 @@ func isLost(err error) bool {
 }
 
 // restoreRoot gives a CAR its name only when it is complete. That name holds the CID, so another content is a damaged copy.
-func (d *deadDisks) restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, f restorecmd.RestoreFlags) (state, name string, err error) {
+func (d *deadDisks) restoreRoot(ctx context.Context, t *offline.Table, r roots.Root, f restoring.Flags) (state, name string, err error) {
 	o := f.Options
 	name = ipfs.FileName(r)
 	file := filepath.Join(o.Target, name)

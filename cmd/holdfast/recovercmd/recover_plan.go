@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/recovery/room"
 	"holdfast/recovery/settings"
 	"holdfast/vault/catalog"
@@ -97,7 +97,7 @@ func (p *plan) checkRoom(needs []room.Need) error {
 
 // finish follows a restore that has ended with err, and returns the result of the command.
 func (p *plan) finish(ctx context.Context, err error, machines func() []settings.Machine) error {
-	if errors.Is(err, restorecmd.ErrAfterLoss) { // no dump is to be loaded and no backup resumed before the owner has chosen
+	if errors.Is(err, restoring.ErrAfterLoss) { // no dump is to be loaded and no backup resumed before the owner has chosen
 		if p.hasChosen() {
 			p.Warn("nothing was put back")
 		}
@@ -114,7 +114,7 @@ func (p *plan) finish(ctx context.Context, err error, machines func() []settings
 		}
 	}
 	p.findLoads()
-	if flawed, is := errors.AsType[*restorecmd.FlawedError](err); is && flawed.RestIsWhole {
+	if flawed, is := errors.AsType[*restoring.FlawedError](err); is && flawed.RestIsWhole {
 		p.flawed = flawed.Flawed
 		failed := p.putBack(ctx)
 		return cmp.Or(err, failed)

@@ -11,7 +11,6 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/inspectcmd"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
@@ -35,7 +34,7 @@ func NewRemains(a *cli.App) *Remains {
 	return &Remains{a, offlineFlags{recoverFlags: &recoverFlags{plan: &plan{App: a}}}}
 }
 
-// AddFlags implements inspectcmd.Remains.
+// AddFlags implements snaps.Remains.
 func (r *Remains) AddFlags(c *cobra.Command) {
 	f, fl := &r.flags, c.Flags()
 	f.offsite.Add(fl, "offsite", "read the off-site copy at this `address`, with the kit and without the vault's nodes")
@@ -46,8 +45,8 @@ func (r *Remains) AddFlags(c *cobra.Command) {
 	fl.StringArrayVar(&f.shares, "share", nil, "with --offsite or --from: a guardian's share or key `file`; repeat for each guardian")
 }
 
-// Read implements inspectcmd.Remains.
-func (r *Remains) Read(c *cobra.Command, use func(context.Context, inspectcmd.Found) error) error {
+// Read implements snaps.Remains.
+func (r *Remains) Read(c *cobra.Command, use func(context.Context, snaps.Found) error) error {
 	f, ctx := r.flags, c.Context()
 	if err := f.offsite.Check(c.Flags()); err != nil {
 		return err
@@ -69,7 +68,7 @@ func (r *Remains) Read(c *cobra.Command, use func(context.Context, inspectcmd.Fo
 }
 
 // read keeps standard output for the listing. What a recovery prints there goes to standard error.
-func (r *Remains) read(ctx context.Context, use func(context.Context, inspectcmd.Found) error) (err error) {
+func (r *Remains) read(ctx context.Context, use func(context.Context, snaps.Found) error) (err error) {
 	a, f, endAside := r.app, r.flags, r.app.Aside()
 	defer endAside()
 	var d *deadDisks
@@ -106,7 +105,7 @@ func (r *Remains) vault() []string {
 	return []string{r.app.Vault}
 }
 
-// Resolve implements inspectcmd.Found.
+// Resolve implements snaps.Found.
 func (d *deadDisks) Resolve(ctx context.Context, ref string, f catalog.Filter) (catalog.Snapshot, error) {
 	d.warnOfTags(f)
 	ref = typed.Ref(ref)
@@ -127,7 +126,7 @@ func (d *deadDisks) Resolve(ctx context.Context, ref string, f catalog.Filter) (
 	return snap, nil
 }
 
-// Candidates implements inspectcmd.Found.
+// Candidates implements snaps.Found.
 func (d *deadDisks) Candidates(f catalog.Filter) []catalog.Snapshot {
 	d.warnOfTags(f)
 	_, choice, _ := d.Latest(f) // a search needs no latest snapshot
@@ -155,7 +154,7 @@ func (d *deadDisks) noteDoubts(signs []error) {
 	}
 }
 
-// HasDoubt implements inspectcmd.Found.
+// HasDoubt implements snaps.Found.
 func (d *deadDisks) HasDoubt() bool { return d.doubt != nil }
 
 func (d *deadDisks) warnOfTags(f catalog.Filter) {
@@ -164,7 +163,7 @@ func (d *deadDisks) warnOfTags(f catalog.Filter) {
 	}
 }
 
-// Open implements inspectcmd.Found.
+// Open implements snaps.Found.
 func (d *deadDisks) Open(ctx context.Context, snap catalog.Snapshot, at string) catalog.Data {
 	seeker := d.Seek(snap, nil)
 	if at != "/" && !d.JSON { // its status lines would be among the entries
@@ -174,7 +173,7 @@ func (d *deadDisks) Open(ctx context.Context, snap catalog.Snapshot, at string) 
 	return seeker
 }
 
-// NotInside implements inspectcmd.Found. Its hint lists the last folder on the path that the snapshot has.
+// NotInside implements snaps.Found. Its hint lists the last folder on the path that the snapshot has.
 func (d *deadDisks) NotInside(ctx context.Context, err error, snap catalog.Snapshot, at string) error {
 	if !errors.Is(err, snapshot.ErrNotFound) || snap.Bucket != "" {
 		return err

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
@@ -28,7 +28,7 @@ import (
 
 func ForgetCommand(a *cli.App) *cobra.Command {
 	var f deleting.ForgetFlags
-	var now atonce.Flags
+	var now ordering.Flags
 	var warnRepeated func()
 	c := &cobra.Command{
 		Use: "forget [SNAP...]", Short: "delete snapshots, by ID or by --keep-* rules",
@@ -70,7 +70,7 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func defineForget(a *cli.App, c *cobra.Command, f *deleting.ForgetFlags, now *atonce.Flags) (warnRepeated func()) {
+func defineForget(a *cli.App, c *cobra.Command, f *deleting.ForgetFlags, now *ordering.Flags) (warnRepeated func()) {
 	fl := c.Flags()
 	KeepFlags(cli.KeyFlags{Set: fl}, f)
 	fl.BoolVar(&f.Apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")

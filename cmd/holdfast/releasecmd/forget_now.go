@@ -3,16 +3,17 @@ package releasecmd
 import (
 	"context"
 
-	"holdfast/cmd/holdfast/atonce"
+	"holdfast/app/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/vault/deletion/forget"
 )
 
 // forgetNow is forget --now.
 func forgetNow(ctx context.Context, a *cli.App, args []string, f deleting.ForgetFlags, yes bool) error {
-	owner, err := atonce.Begin(ctx, a, f.Phrase, yes)
+	owner, err := ordering.Begin(ctx, a, f.Phrase, yes)
 	if err != nil {
 		return err
 	}
@@ -42,7 +43,7 @@ func forgetNow(ctx context.Context, a *cli.App, args []string, f deleting.Forget
 		return err
 	}
 	if f.DryRun {
-		atonce.Preview(a, d)
+		owner.Preview(d)
 		return nil
 	}
 	return owner.Delete(ctx, s, d, f.Reason)

@@ -1,2 +1,2 @@
-// Package restorecmd has the command restore, and the printing of restores that other commands run.
+// Package restorecmd has the command restore.
 package restorecmd

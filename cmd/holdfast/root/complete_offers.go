@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/internal/prose"
@@ -34,7 +35,7 @@ func jobOffers(c *cobra.Command, _ string) (names []string) {
 	if err != nil {
 		return nil
 	}
-	all, _ := jobcmd.LoadJobs(f.Config, nil)
+	all, _ := jobrun.Load(f.Config, nil)
 	for _, j := range all {
 		names = append(names, j.Name)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/remedy"
@@ -41,7 +42,7 @@ func withSetupHint(err error, ran *cobra.Command) error {
 	if errors.Is(err, local.ErrNoVault) && !errors.As(err, new(remedy.Error)) {
 		return exit.WithRemedy(err, e.Exit, remedy.Stepf("%v; for a vault that exists: %v, or %v", hint, remedy.Command{"recover"}, remedy.Command{"vault", "join"}))
 	}
-	return cli.MoreHint{Err: err, Step: hint}
+	return diagnosis.MoreHint{Err: err, Step: hint}
 }
 
 // worksWithoutSetup reports whether a command line needs nothing of this machine, or is another way to begin.

@@ -18,7 +18,7 @@ import (
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/cmd/holdfast/nodecmd"
 	"holdfast/cmd/holdfast/releasecmd"
-	"holdfast/cmd/holdfast/restorecmd"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/cmd/holdfast/statuscmd"
 	"holdfast/cmd/holdfast/vaultcmd"
@@ -116,7 +116,7 @@ func screens() map[string]any {
 		"what if":          statuscmd.PrintLoss,
 		"devices":          vaultcmd.PrintDevice,
 		"snapshots":        snaps.PrintSnapshot,
-		"failures":         restorecmd.PrintFailures,
+		"failures":         restoring.PrintFailures,
 		"node status":      nodecmd.PrintNode,
 		"node standing":    nodecmd.PrintStanding,
 		"can-stop":         nodecmd.PrintCanStop,

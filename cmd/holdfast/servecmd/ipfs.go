@@ -33,8 +33,8 @@ type finishedMessage struct {
 
 func (finishedMessage) MessageType() string { return "ipfs_pin_finished" }
 
-func serveIPFS(a *cli.App) *cobra.Command {
-	var p process
+func serveIPFS(a *cli.App, update UpdateCopies) *cobra.Command {
+	p := process{updateCopies: update}
 	var d ipfsDoor
 	c := &cobra.Command{
 		Use: "ipfs", Short: "serve a vault as an IPFS pinning service and trustless gateway", Args: cli.Exactly(0),

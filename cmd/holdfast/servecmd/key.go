@@ -98,7 +98,7 @@ func keyAdd(a *cli.App) *cobra.Command {
 			if f.secret != "" {
 				k.Secret = ""
 			}
-			return printKey(a, k, cmp.Or(running.Doors[gateway.S3Door], "http://"+S3Listen))
+			return printKey(a, k, cmp.Or(running.Doors[gateway.S3Door], "http://"+gateways.S3Listen))
 		},
 	}
 	f.rightsFlags(c)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/cmd/holdfast/offsitecmd"
 	"holdfast/gateway"
 	"holdfast/health"
 	"holdfast/internal/concern"
@@ -27,6 +26,7 @@ const (
 
 // follower updates the off-site copies after each commit of a gateway that writes, and tells its routes of their alarms.
 type follower struct {
+	update UpdateCopies
 	a      *cli.App
 	g      *gateway.Gateway
 	config gateway.Config
@@ -52,7 +52,7 @@ func (f *follower) run(ctx context.Context) {
 		// Buckets that cannot be opened may have lost what the copy has.
 		if isDue && !s.Standby && (s.Open || !f.config.Standby) {
 			f.copied, f.began = s.Commit.Entry, f.a.Clock()
-			offsitecmd.Update(ctx, f.a, f.config.Name)
+			f.update(ctx, f.a, f.config.Name)
 			f.tell(ctx)
 			f.planRetry(s.Open)
 		}
@@ -89,3 +89,6 @@ func (f *follower) tell(ctx context.Context) {
 		f.a.Warn("an alarm of the off-site copy was not sent, and is tried again within an hour: %v", err)
 	}
 }
+
+// UpdateCopies updates the off-site copies of a vault, as holdfast offsite run does. A failure is only a warning.
+type UpdateCopies func(ctx context.Context, a *cli.App, vaultName string) (failed, stopped bool)

@@ -20,9 +20,6 @@ import (
 	"holdfast/internal/remedy"
 )
 
-// S3Listen is where the S3 door listens by default.
-const S3Listen = "127.0.0.1:9000"
-
 const firstKey = "admin"
 
 // S3Command returns holdfast s3, with the command that sets up a pair.
@@ -35,9 +32,9 @@ func S3Command(a *cli.App, pair *cobra.Command) *cobra.Command {
 	return cli.Group(c)
 }
 
-func serveS3(a *cli.App, makeVault VaultMaker) *cobra.Command {
+func serveS3(a *cli.App, makeVault VaultMaker, update UpdateCopies) *cobra.Command {
 	var store thisstore.Folders
-	var p process
+	p := process{updateCopies: update}
 	var d s3Door
 	var vaultFlags []string
 	c := &cobra.Command{
@@ -76,10 +73,10 @@ func serveS3(a *cli.App, makeVault VaultMaker) *cobra.Command {
 }
 
 // Disposable returns serve s3 for a vault that is thrown away afterwards, so a stop does not wait for a commit.
-func Disposable(listen string) (func(context.Context, *cli.App) error, error) {
-	p, d := process{stop: time.Second, disposable: true}, s3Door{addressFlags: addressFlags{listen: listen}}
+func (update UpdateCopies) Disposable(listen string) (func(context.Context, *cli.App) error, error) {
+	p, d := process{updateCopies: update, stop: time.Second, disposable: true}, s3Door{addressFlags: addressFlags{listen: listen}}
 	if _, err := d.address(); err != nil {
-		return nil, exit.BadValue("listen", fmt.Errorf("%q is not a loopback address with a port, such as %s", listen, S3Listen))
+		return nil, exit.BadValue("listen", fmt.Errorf("%q is not a loopback address with a port, such as %s", listen, gateways.S3Listen))
 	}
 	return func(ctx context.Context, a *cli.App) error { return p.run(ctx, a, &d) }, nil
 }
@@ -94,7 +91,7 @@ type s3Door struct {
 }
 
 func (d *s3Door) flags(c *cobra.Command) {
-	d.add(c, S3Listen)
+	d.add(c, gateways.S3Listen)
 	c.Flags().StringArrayVar(&d.domains, "domain", nil, "host `name` of the endpoint, so that BUCKET.NAME selects a bucket; can be repeated")
 	c.Flags().BoolVar(&d.anonymous, "anonymous", false, "let requests without a key read what an ACL or a bucket policy makes public")
 	c.Flags().StringVar(&d.accessLog, "access-log", "", "append a line for each request to this `file`; - for standard error")

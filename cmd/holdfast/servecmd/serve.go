@@ -13,7 +13,6 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
-	"holdfast/cmd/holdfast/offsitecmd"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/gateway"
@@ -35,12 +34,12 @@ type VaultMaker interface {
 }
 
 // ServeCommand returns holdfast serve.
-func ServeCommand(a *cli.App, makeVault VaultMaker) *cobra.Command {
+func ServeCommand(a *cli.App, makeVault VaultMaker, update UpdateCopies) *cobra.Command {
 	c := &cobra.Command{
 		Use: "serve", Short: "let other programs store in a vault",
 		Example: "  holdfast serve s3\n  holdfast serve ipfs",
 	}
-	c.AddCommand(serveS3(a, makeVault), serveIPFS(a))
+	c.AddCommand(serveS3(a, makeVault, update), serveIPFS(a, update))
 	return cli.Group(c)
 }
 
@@ -54,6 +53,8 @@ type door interface {
 
 // process has the flags that all doors share.
 type process struct {
+	updateCopies UpdateCopies
+
 	admin      string
 	monitor    string
 	notifyFile string
@@ -161,7 +162,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	if noVault != nil || !destination.Any(c.Home, c.Name) {
 		return err
 	}
-	offsitecmd.Update(ctx, a, c.Name)
+	p.updateCopies(ctx, a, c.Name)
 	if p.phrase == "-" { // the words can be read only once
 		return err
 	}
@@ -190,7 +191,9 @@ func (p *process) runOnce(ctx context.Context, a *cli.App, doors []door) error {
 	following, stopFollowing := context.WithCancel(ctx)
 	var followers sync.WaitGroup
 	if follows {
-		followers.Go(func() { (&follower{a: a, g: g, config: c, routes: p.routes(a, c)}).run(following) })
+		followers.Go(func() {
+			(&follower{update: p.updateCopies, a: a, g: g, config: c, routes: p.routes(a, c)}).run(following)
+		})
 	}
 	done, err := p.serve(ctx, g, c, t, doors)
 	stopFollowing()
@@ -209,7 +212,7 @@ func (p *process) runOnce(ctx context.Context, a *cli.App, doors []door) error {
 		gateways.WarnUncommitted(a, closing)
 	}
 	if hasWritten && closing == nil {
-		offsitecmd.Update(stopping, a, c.Name)
+		p.updateCopies(stopping, a, c.Name)
 	}
 	if err != nil && (ctx.Err() == nil || !errors.Is(err, context.Canceled)) {
 		return gateways.Explain(err)

@@ -11,9 +11,7 @@ import (
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/notify"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
@@ -41,7 +39,7 @@ func (s commands) Enrol(ctx context.Context) error {
 		Kit: *s.plan.Words, Name: s.plan.Name, Bootstrap: s.plan.Addrs, Device: cli.Hostname(), Rights: ledger.Full, Enrol: true, Resume: true, Options: s.session.Options(),
 	})
 	if err == nil {
-		vaultcmd.NoteKit(ctx, s.session.App, s.plan.Home, *s.plan.Words, got.Charter)
+		s.session.work.NoteKit(ctx, s.session.App, s.plan.Home, *s.plan.Words, got.Charter)
 	}
 	if errors.Is(err, poll.ErrNoQuorum) && s.plan.Start == setup.StartKit && !s.plan.WasReader && len(s.plan.Store) == 0 {
 		return exit.WithRemedy(err, exit.Explain(err).Exit,
@@ -66,7 +64,7 @@ func (s commands) ChangeJob(ctx context.Context, j jobs.Job, change setup.Change
 	a := s.session.part()
 	a.Vault = "" // the job names its own
 	timers := unattended.Flags{Scheduler: s.session.timers.Scheduler, User: s.session.timers.User, Wait: unattended.NetworkWait}
-	return jobcmd.Change(ctx, a, j, change, timers)
+	return s.session.work.ChangeJob(ctx, a, j, change, timers)
 }
 
 // TryDump runs the dump without this shell's own variables.

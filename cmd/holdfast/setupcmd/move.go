@@ -68,7 +68,7 @@ func newMover(s *session) *mover { return &mover{session: s, plan: s.plan} }
 var errPlanned = errors.New("the move is planned")
 
 // MoveCommand returns holdfast vault move.
-func MoveCommand(a *cli.App) *cobra.Command {
+func (w Work) MoveCommand(a *cli.App) *cobra.Command {
 	var f flags
 	var request setup.Request
 	var own moveFlags
@@ -91,7 +91,7 @@ func MoveCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast vault move --dry-run\n  holdfast vault move\n  holdfast vault move --yes --leave 09b722fc --leave invoices/junk/\n" +
 			"  holdfast vault move --from-offsite /media/usb-monday --phrase-file old-kit.txt --store /mnt/new",
 		RunE: func(c *cobra.Command, _ []string) error {
-			m := newMover(&session{App: a, flags: f, set: c.Flags(), plan: &setup.Plan{Request: request}})
+			m := newMover(&session{App: a, work: w, flags: f, set: c.Flags(), plan: &setup.Plan{Request: request}})
 			m.moveFlags = own
 			return m.explain(c.Context(), m.run(c.Context()))
 		},
@@ -103,9 +103,9 @@ func MoveCommand(a *cli.App) *cobra.Command {
 }
 
 // MoveAgain moves the app's vault, as holdfast vault move --again does.
-func MoveAgain(ctx context.Context, a *cli.App, yes bool) error {
+func (w Work) MoveAgain(ctx context.Context, a *cli.App, yes bool) error {
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
-	m := newMover(&session{App: a, set: set, plan: &setup.Plan{}})
+	m := newMover(&session{App: a, work: w, set: set, plan: &setup.Plan{}})
 	m.retry = remedy.Command{"vault", "move", "--again", "--vault", a.Vault}
 	m.session.defineForMove(set, &m.plan.Request) // for the defaults
 	m.moveFlags.define(set)

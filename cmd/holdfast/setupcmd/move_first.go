@@ -114,7 +114,7 @@ func (s *installer) startMove(ctx context.Context, paths []string) (done bool, _
 
 // mover returns a move that takes the flags which both commands have.
 func (s *installer) mover() *mover {
-	m := newMover(&session{App: s.session.App, flags: s.session.flags, set: s.session.set, plan: &setup.Plan{Request: s.plan.Request}})
+	m := newMover(&session{App: s.session.App, work: s.session.work, flags: s.session.flags, set: s.session.set, plan: &setup.Plan{Request: s.plan.Request}})
 	m.ofSetup, m.plan.Phrase = true, ""
 	for i, t := range waitingTimes {
 		m.plan.Times[i] = prose.Mark(s.session.given(t.flag), s.plan.Times[i]) // the others are the old vault's

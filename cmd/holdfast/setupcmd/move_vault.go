@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
-	"holdfast/cmd/holdfast/vaultcmd"
+	"holdfast/cmd/holdfast/ruleflags"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -195,7 +195,7 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 	if guarded {
 		m.session.line("  the guardians approve every new operator")
 	}
-	m.session.say("%s", vaultcmd.LongPastText(m.session.longPast()))
+	m.session.say("%s", ruleflags.LongPastText(m.session.longPast()))
 	m.session.sayTrust()
 }
 

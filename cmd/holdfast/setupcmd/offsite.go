@@ -11,7 +11,6 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
-	"holdfast/cmd/holdfast/offsitecmd"
 	"holdfast/health"
 	"holdfast/internal/remedy"
 	"holdfast/offsite/destination"
@@ -81,17 +80,17 @@ func (f offsiteFlags) isAmong(known []destination.Record) bool {
 	return err == nil && slices.ContainsFunc(known, func(r destination.Record) bool { return r.Address.SamePlace(address) })
 }
 
-func (f offsiteFlags) options() offsitecmd.AddOptions {
-	return offsitecmd.AddOptions{Address: cmp.Or(f.line, f.address), KeyFile: f.keyFile, NoLocks: f.noLocks}
+func (f offsiteFlags) options() fromcopy.AddOptions {
+	return fromcopy.AddOptions{Address: cmp.Or(f.line, f.address), KeyFile: f.keyFile, NoLocks: f.noLocks}
 }
 
 // addCopy does the work of holdfast offsite add, which asks its own questions.
-func (s *session) addCopy(ctx context.Context, o offsitecmd.AddOptions) error {
+func (s *session) addCopy(ctx context.Context, o fromcopy.AddOptions) error {
 	a := s.ForStep(s.plan.Name)
 	defer s.LendInput(a)()
 	o.TypedKey = s.typedKey
 	o.Yes = o.Yes || s.yes
-	return offsitecmd.Add(ctx, a, o)
+	return s.work.AddCopy(ctx, a, o)
 }
 
 // offsiteStep adds the copy that was asked for, or offers one where a single machine has all the data.

@@ -9,7 +9,6 @@ import (
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisnode"
-	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
@@ -88,7 +87,7 @@ func (s *session) revokeMachine(ctx context.Context, v *vault.Session, ref strin
 		err = errors.New("that is this machine")
 	}
 	if err == nil {
-		err = vaultcmd.Revoke(ctx, s.App, v, s.plan.Words.Entropy, d.Grant.Device.String(), s.yes)
+		err = s.work.Revoke(ctx, s.App, v, s.plan.Words.Entropy, d.Grant.Device.String(), s.yes)
 	}
 	if err == nil || d.Revoked {
 		s.plan.Revoked = append(s.plan.Revoked, d.Grant.Device)

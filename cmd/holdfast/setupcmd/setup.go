@@ -15,10 +15,10 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
 	"holdfast/cmd/holdfast/guarding"
+	"holdfast/cmd/holdfast/ruleflags"
 	"holdfast/cmd/holdfast/thisnode"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/remedy"
 	"holdfast/recovery/resume"
 	"holdfast/vault/deletion/longpast"
@@ -32,7 +32,7 @@ type flags struct {
 	language, savedKeys, config string
 	bootstrap, revoke           []string
 	leave, skip                 []string
-	pastFlags                   vaultcmd.LongPastFlags
+	pastFlags                   ruleflags.LongPastFlags
 	pastPreset                  longpast.Rule // applies where pastFlags say nothing
 	offsite                     offsiteFlags
 	from                        fromcopy.Flags
@@ -55,7 +55,7 @@ func (f *scheduleFlag) Set(text string) error {
 }
 
 // Command returns holdfast setup.
-func Command(a *cli.App) *cobra.Command {
+func (w Work) Command(a *cli.App) *cobra.Command {
 	var f flags
 	var request setup.Request
 	c := &cobra.Command{
@@ -84,7 +84,7 @@ func Command(a *cli.App) *cobra.Command {
 			"Exit code 8 means that the backup is saved, but another step has failed.",
 		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
-			shared := &session{App: a, flags: f, set: c.Flags(), plan: &setup.Plan{Request: request}}
+			shared := &session{App: a, work: w, flags: f, set: c.Flags(), plan: &setup.Plan{Request: request}}
 			s := &installer{session: shared, plan: shared.plan, lost: &resumer{session: shared, plan: shared.plan}}
 			shared.timers.Lingers = true // scheduleStep sees to it
 			return s.run(c.Context(), paths)
@@ -149,6 +149,7 @@ func (f *flags) defineVault(fl *pflag.FlagSet, r *setup.Request) {
 type session struct {
 	*cli.App
 	flags
+	work Work
 	set  *pflag.FlagSet // in which the flags are defined
 	plan *setup.Plan
 	report

@@ -9,8 +9,6 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/jobcmd"
-	"holdfast/cmd/holdfast/watchcmd"
 	"holdfast/internal/notify"
 	"holdfast/vault/jobs"
 )
@@ -38,11 +36,11 @@ func (s *installer) scheduleStep(ctx context.Context, book jobs.Book, all []jobs
 		case s.plan.NoSchedule || j.Schedule.IsZero():
 			s.session.step("schedule", stateSkipped, "No timer starts job %s.", j.Name)
 			s.session.todo("run_job", "Start the backups yourself, or give the job a schedule in "+j.File+":", s.session.command("run", j.Name))
-		case jobcmd.HasTimer(ctx, book, j):
+		case s.session.work.HasTimer(ctx, book, j):
 			s.scheduled(ctx, book, j, statePresent)
 			timed = true
 		default:
-			if err := jobcmd.InstallJobs(ctx, s.session.part(), book, []jobs.Job{j}, s.session.timers); err != nil {
+			if err := s.session.work.InstallJobs(ctx, s.session.part(), book, []jobs.Job{j}, s.session.timers); err != nil {
 				s.session.failed("schedule", "Backups are NOT scheduled", err)
 				s.session.todo("run_job", "Until then, start the backups yourself:", s.session.command("run", j.Name))
 				continue
@@ -93,7 +91,7 @@ func (s *session) runJob(ctx context.Context, j jobs.Job) error {
 		s.say("%s", doing)
 	}
 	s.Annotate(func() { a.DiscardResults() })
-	return jobcmd.Run(ctx, a, j.File, j.Name)
+	return s.work.RunJob(ctx, a, j.File, j.Name)
 }
 
 func (s *installer) drillStep(ctx context.Context, timed bool) {
@@ -104,7 +102,7 @@ func (s *installer) drillStep(ctx context.Context, timed bool) {
 		}
 		return
 	}
-	added, err := watchcmd.EnsureDrill(ctx, s.session.part(), s.session.namedConfig(), s.session.timers)
+	added, err := s.session.work.EnsureDrill(ctx, s.session.part(), s.session.namedConfig(), s.session.timers)
 	switch {
 	case err != nil:
 		s.session.failed("drill", "The weekly test of restoring is NOT scheduled", err)

@@ -7,7 +7,6 @@ import (
 	"holdfast/app/messages"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/thisstore"
-	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault"
@@ -81,7 +80,7 @@ func (s *session) takeInVault(ctx context.Context, v *vault.Session, step setup.
 	case setup.RebuildNode:
 		err = s.nodeStep(ctx, v)
 	case setup.InheritFromKit:
-		vaultcmd.Inherit(ctx, s.App, s.plan.Home, s.plan.Charter.Network, s.plan.Words.Entropy.OwnerKey())
+		s.work.Inherit(ctx, s.App, s.plan.Home, s.plan.Charter.Network, s.plan.Words.Entropy.OwnerKey())
 	case setup.WarnOfTimes:
 		s.warnOfLateTimes(v.Replica.Charter())
 	case setup.SettleOld:

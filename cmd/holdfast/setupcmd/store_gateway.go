@@ -15,7 +15,6 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
-	"holdfast/cmd/holdfast/offsitecmd"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/ident"
 	"holdfast/internal/remedy"
@@ -44,8 +43,8 @@ type gatewayStart struct {
 }
 
 // NewGatewayVault returns one with setup's defaults.
-func NewGatewayVault() GatewayVault {
-	s := &session{set: pflag.NewFlagSet("", pflag.ContinueOnError), plan: &setup.Plan{}}
+func (w Work) NewGatewayVault() GatewayVault {
+	s := &session{work: w, set: pflag.NewFlagSet("", pflag.ContinueOnError), plan: &setup.Plan{}}
 	s.define(s.set, &s.plan.Request)
 	s.set.BoolVar(&s.plan.Churn, "churn", false, "for a cache or a registry: free deleted data within hours, and give up rewinds, monthly states and the alarm for losses")
 	s.set.BoolVar(&s.offsite.locks, offsiteLocksFlag, false, "for a vault without retention: agree to locks on the off-site copy, which keep all that is written for up to 90 days")
@@ -142,7 +141,7 @@ func (s gatewayStart) addGatewayCopy(ctx context.Context) error {
 		err = s.session.addCopy(ctx, o)
 	}
 	if err != nil {
-		s.session.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, offsitecmd.NoteNotAdded(book, err)))
+		s.session.Warn("--offsite has NOT taken effect, and is tried again: %v", errors.Join(err, book.NoteNotAdded(err)))
 	} else if s.session.offsite.further {
 		s.session.Warn("remove --%s now: with it, a start on a lost volume would serve empty buckets", destination.FurtherFlag)
 	}

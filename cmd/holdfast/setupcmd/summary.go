@@ -11,7 +11,7 @@ import (
 	"holdfast/app/move"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/vaultcmd"
+	"holdfast/cmd/holdfast/ruleflags"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
@@ -132,7 +132,7 @@ func (s *session) askLongPast(ctx context.Context) error {
 		return err
 	}
 	err := askCount("For how many years is one backup a year kept?", &rule.Yearly)
-	s.pastPreset, s.pastFlags = rule, vaultcmd.LongPastFlags{}
+	s.pastPreset, s.pastFlags = rule, ruleflags.LongPastFlags{}
 	return err
 }
 

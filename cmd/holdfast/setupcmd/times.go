@@ -11,7 +11,7 @@ import (
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/vaultcmd"
+	"holdfast/cmd/holdfast/ruleflags"
 	"holdfast/health/newstext"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
@@ -25,25 +25,25 @@ type waitingTime struct {
 	flag, preset string
 	meaning      string // in the help, in JSON and in a pipe
 	plain        string // for a person at a terminal
-	within       vaultcmd.TimeRange
+	within       ruleflags.TimeRange
 }
 
 var waitingTimes = [...]waitingTime{
 	setup.Retention: {
 		"retention", "30d", "no snapshot can be deleted before this age", "no backup can be deleted before it is this old",
-		vaultcmd.TimeRange{Most: ledger.MostRetention},
+		ruleflags.TimeRange{Most: ledger.MostRetention},
 	},
 	setup.Cooling: {
 		"cooling-off", "14d", "a request to delete waits this long, and can be stopped", "a deletion waits this long, so that you can stop it",
-		vaultcmd.TimeRange{Least: ledger.LeastCooling, Most: ledger.MostCooling},
+		ruleflags.TimeRange{Least: ledger.LeastCooling, Most: ledger.MostCooling},
 	},
 	setup.Trash: {
 		"trash", "7d", "a deleted snapshot can be brought back from the trash", "a deleted backup can be brought back for this long",
-		vaultcmd.TimeRange{Most: ledger.MostTrash},
+		ruleflags.TimeRange{Most: ledger.MostTrash},
 	},
 	setup.Expiry: {
 		"expiry-after", "90d", "old snapshots are thinned out without a request; 0: never", "older backups are thinned out automatically; 0: never",
-		vaultcmd.TimeRange{Most: ledger.MostRetention},
+		ruleflags.TimeRange{Most: ledger.MostRetention},
 	},
 }
 
@@ -52,7 +52,7 @@ func (f *flags) defineTimes(fl *pflag.FlagSet, r *setup.Request) {
 	for i, t := range waitingTimes {
 		cli.TermFlag(fl, &r.Times[i], t.flag, t.preset, t.meaning)
 	}
-	vaultcmd.DefineAbsentAfter(fl, &r.Following, vaultcmd.NewVaultsFollow)
+	ruleflags.DefineAbsentAfter(fl, &r.Following, ruleflags.NewVaultsFollow)
 	f.pastPreset = longpast.Default()
 	f.pastFlags.Define(fl, "on")
 	fl.Var((*strictLimit)(&r.StrictLimit), "strict-holds", "allow compliance locks and strict holds that end up to this far ahead, such as 10y")
@@ -68,7 +68,7 @@ func (l *strictLimit) String() string { return prose.Mark(*l != 0, days(time.Dur
 
 // Set reads what was typed.
 func (l *strictLimit) Set(text string) error {
-	d, err := vaultcmd.TimeRange{Most: ledger.MostStrictHolds}.Parse(text, false)
+	d, err := ruleflags.TimeRange{Most: ledger.MostStrictHolds}.Parse(text, false)
 	*l = strictLimit(d)
 	return err
 }
@@ -83,7 +83,7 @@ func (s *session) checkTime(t waitingTime, text string) error {
 func (s *session) allowsShortTimes() bool {
 	isInStore := s.plan.OnStore() || len(s.plan.Store) > 0
 	isUnknown := s.plan.Offer.Network == "" && !isInStore
-	hasNoLeast := isUnknown || vaultcmd.AllowsShortTimes(s.plan.Offer.Network)
+	hasNoLeast := isUnknown || ruleflags.AllowsShortTimes(s.plan.Offer.Network)
 	return hasNoLeast || s.plan.Start != setup.StartNew
 }
 
@@ -165,7 +165,7 @@ func (s *session) showTimes() {
 		s.showRulesBriefly()
 		return
 	}
-	s.say("\n%s", vaultcmd.LongPastText(s.longPast()))
+	s.say("\n%s", ruleflags.LongPastText(s.longPast()))
 	s.say("\n%s", s.timesText())
 	s.showTimeRows()
 }

@@ -13,7 +13,7 @@ import (
 	"holdfast/store/seats"
 )
 
-func addCommand(a *cli.App) *cobra.Command {
+func (w Work) addCommand(a *cli.App) *cobra.Command {
 	var words ownerFlags
 	c := &cobra.Command{
 		Use: "add DIR", Short: "add a disk to the store", Args: cli.Exactly(1),
@@ -24,7 +24,7 @@ func addCommand(a *cli.App) *cobra.Command {
 			"Backups then need the new disk too. For disks that take turns, use holdfast offsite add.\n\n" +
 			"It needs no kit. With one, it also writes the new disk into the vault's rules.",
 		Example: "  holdfast store add /mnt/c",
-		RunE: onStore(a, func(ctx context.Context, m *machine, args []string) error {
+		RunE: w.onStore(a, func(ctx context.Context, m *machine, args []string) error {
 			path, err := newPath(args[0])
 			if err != nil {
 				return err

@@ -5,15 +5,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/vault"
 )
 
-func freeCommand(a *cli.App) *cobra.Command {
+func (w Work) freeCommand(a *cli.App) *cobra.Command {
 	var words ownerFlags
 	c := &cobra.Command{
 		Use: "free", Short: "erase the trash and what failed backups have left, today", Args: cli.Exactly(0),
@@ -23,7 +23,7 @@ func freeCommand(a *cli.App) *cobra.Command {
 			"It works only in a vault without guardians that lies wholly in this store. Erasing leftovers\n" +
 			"renews the vault's rules, which voids open requests. Run it again after an interruption.",
 		Example: "  holdfast store free\n  holdfast store free --phrase-file kit.txt",
-		RunE:    onStore(a, func(ctx context.Context, m *machine, _ []string) error { return m.free(ctx, words) }),
+		RunE:    w.onStore(a, func(ctx context.Context, m *machine, _ []string) error { return m.free(ctx, words) }),
 	}
 	words.define(c)
 	c.Flags().BoolVar(&words.yes, "yes", false, "ask nothing")
@@ -37,7 +37,7 @@ func (m *machine) free(ctx context.Context, words ownerFlags) error {
 	if err := ownstore.CheckPresent(m.layout); err != nil {
 		return err
 	}
-	if err := atonce.RestartOld(ctx, m.App); err != nil {
+	if err := ordering.RestartOld(ctx, m.App); err != nil {
 		return err
 	}
 	v, err := m.OpenToAdd(ctx) // the shards of a running backup look like leftovers
@@ -55,11 +55,11 @@ func (m *machine) free(ctx context.Context, words ownerFlags) error {
 }
 
 func (m *machine) freeWaste(ctx context.Context, v *vault.Session, words ownerFlags) error {
-	waste, err := atonce.FindWaste(ctx, m.App, v)
+	req := ordering.Request(m.App, words.phrase)
+	waste, err := req.ShowWaste(ctx, v)
 	if err != nil {
 		return err
 	}
-	waste.Print(m.App)
 	switch running := waste.Unfinished(); {
 	case running != nil && words.kit == nil:
 		m.Say("%v", running)
@@ -67,8 +67,8 @@ func (m *machine) freeWaste(ctx context.Context, v *vault.Session, words ownerFl
 	case running != nil && waste.IsEmpty():
 		return running
 	case waste.IsEmpty():
-		if !atonce.Advise(ctx, m.App, v, words.phrase) {
-			atonce.SayHowToDelete(m.App, words.phrase)
+		if !req.Advise(ctx, v) {
+			req.SayHowToDelete()
 		}
 		return nil
 	case words.kit == nil:
@@ -79,5 +79,6 @@ func (m *machine) freeWaste(ctx context.Context, v *vault.Session, words ownerFl
 	if err != nil {
 		return err
 	}
-	return owner.WithKitFile(words.phrase).Free(ctx, v, waste)
+	owner.KitFile = words.phrase
+	return owner.Free(ctx, v, waste)
 }

@@ -56,7 +56,7 @@ func (m *machine) findLoss(ctx context.Context, g ownstore.Gaps) error {
 		if own == (ownstore.Gaps{}) {
 			continue
 		}
-		step := &machine{App: m.ForStep(v.name), store: m.store, layout: m.layout}
+		step := &machine{App: m.ForStep(v.name), work: m.work, store: m.store, layout: m.layout}
 		if err := step.findLossInVault(ctx, own); err != nil {
 			return fmt.Errorf("vault %s: %w", v.name, err)
 		}

@@ -32,11 +32,11 @@ type seatJSON struct {
 	Running bool   `json:"running"` // it runs now
 }
 
-func listCommand(a *cli.App) *cobra.Command {
+func (w Work) listCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "list the store's folders and their state, without starting it", Args: cli.Exactly(0),
 		Example: "  holdfast store list",
-		RunE:    onStore(a, func(ctx context.Context, m *machine, _ []string) error { return m.list(ctx) }),
+		RunE:    w.onStore(a, func(ctx context.Context, m *machine, _ []string) error { return m.list(ctx) }),
 	}
 }
 

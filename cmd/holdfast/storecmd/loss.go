@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
@@ -62,7 +62,7 @@ func (m *machine) checkWayOn(ctx context.Context, v *vault.Session, r ownstore.R
 		return nil
 	}
 	if err := m.store.CheckProgram(ctx, m.layout); err != nil && !keepsQuorum {
-		return atonce.Explain(err)
+		return ordering.Explain(err)
 	}
 	if err := ownstore.CheckRoomToRebuild(m.layout, r, perSeat); err != nil {
 		return exit.WithHint(fmt.Errorf("nothing was replaced: %w", err), exit.Full, "name a folder on a larger disk; restores work meanwhile")

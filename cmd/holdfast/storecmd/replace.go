@@ -9,15 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/store/seats"
 )
 
-func replaceCommand(a *cli.App) *cobra.Command {
+func (w Work) replaceCommand(a *cli.App) *cobra.Command {
 	var words ownerFlags
 	c := &cobra.Command{
 		Use: "replace OLD NEW", Short: "replace a disk of the store, dead or working", Args: cli.Exactly(2),
@@ -28,13 +28,13 @@ func replaceCommand(a *cli.App) *cobra.Command {
 			"NEW may be the same path as OLD, with a new disk. To go on without a new disk, name a folder that the store\n" +
 			"has already. The dead folder is never used again, and never wiped. Run the command again after an interruption.",
 		Example: "  holdfast store replace /mnt/b /mnt/c --phrase-file kit.txt\n  holdfast store replace /mnt/b /mnt/a --phrase-file kit.txt",
-		RunE: onStore(a, func(ctx context.Context, m *machine, args []string) error {
+		RunE: w.onStore(a, func(ctx context.Context, m *machine, args []string) error {
 			old, badOld := thisstore.PathOf(args[0])
 			path, badNew := newPath(args[1])
 			if err := cmp.Or(badOld, badNew, words.read(m)); err != nil {
 				return err
 			}
-			if err := atonce.RestartOld(ctx, a); err != nil && !errors.Is(err, ownstore.ErrOldProgram) { // only a rescue needs orders
+			if err := ordering.RestartOld(ctx, a); err != nil && !errors.Is(err, ownstore.ErrOldProgram) { // only a rescue needs orders
 				return err
 			}
 			words.mends = true

@@ -30,14 +30,14 @@ type retiredMessage struct {
 
 func (retiredMessage) MessageType() string { return "seat_retired" }
 
-func retireCommand(a *cli.App) *cobra.Command {
+func (w Work) retireCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "retire SEAT", Short: "free the space of a seat that was handed over", Args: cli.Exactly(1),
 		Long: "Drains the seat, and waits until every vault on it has confirmed that its data is elsewhere. Only then\n" +
 			"does it stop the seat for good, and delete its shards. After an interruption, run it again.",
 		Example:           "  holdfast store retire seat-4",
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE:              onStore(a, func(ctx context.Context, m *machine, args []string) error { return m.retire(ctx, args[0]) }),
+		RunE:              w.onStore(a, func(ctx context.Context, m *machine, args []string) error { return m.retire(ctx, args[0]) }),
 	}
 }
 

@@ -7,31 +7,33 @@ import (
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/thisstore"
+	"holdfast/cmd/holdfast/vaulttext"
 	"holdfast/node/ownstore"
 	"holdfast/store/seats"
 )
 
 // Command returns holdfast store.
-func Command(a *cli.App) *cobra.Command {
+func (w Work) Command(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "store", Short: "manage the disks of a store on this machine",
 		Example: "  holdfast store list\n  holdfast store add /mnt/c\n  holdfast store replace /mnt/b /mnt/d --phrase-file kit.txt",
 	}
-	c.AddCommand(listCommand(a), addCommand(a), replaceCommand(a), freeCommand(a), retireCommand(a), runCommand(a), stopCommand(a))
+	c.AddCommand(w.listCommand(a), w.addCommand(a), w.replaceCommand(a), w.freeCommand(a), w.retireCommand(a), w.runCommand(a), w.stopCommand(a))
 	return cli.Group(c)
 }
 
 // machine is this machine's store, as a command has found it.
 type machine struct {
 	*cli.App
+	work   Work
 	store  ownstore.Store
 	layout seats.Layout
 }
 
 // onStore makes the function of a command that needs the store to exist.
-func onStore(a *cli.App, run func(ctx context.Context, m *machine, args []string) error) func(*cobra.Command, []string) error {
+func (w Work) onStore(a *cli.App, run func(ctx context.Context, m *machine, args []string) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) (err error) {
-		m := &machine{App: a}
+		m := &machine{App: a, work: w}
 		if m.store, err = thisstore.Of(a); err != nil {
 			return err
 		}
@@ -42,4 +44,11 @@ func onStore(a *cli.App, run func(ctx context.Context, m *machine, args []string
 		}
 		return thisstore.Explain(err)
 	}
+}
+
+// Work is what a change of disks needs of other commands.
+type Work struct {
+	ReportOn vaulttext.ReportOn
+	// MoveAgain is holdfast vault move --again.
+	MoveAgain func(ctx context.Context, a *cli.App, yes bool) error
 }

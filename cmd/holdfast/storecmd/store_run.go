@@ -14,14 +14,14 @@ import (
 	"holdfast/internal/visible"
 )
 
-func runCommand(a *cli.App) *cobra.Command {
+func (w Work) runCommand(a *cli.App) *cobra.Command {
 	var onDemand bool
 	c := &cobra.Command{
 		Use: "run", Short: "run the store's nodes in the foreground", Args: cli.Exactly(0),
 		Long: "Runs all parts of the store whose disks are there, and picks up the others when they come. The service that setup\n" +
 			"installs runs this command. Without one, any command that needs the nodes starts it in the background.",
 		Example: "  holdfast store run",
-		RunE: onStore(a, func(ctx context.Context, m *machine, _ []string) error {
+		RunE: w.onStore(a, func(ctx context.Context, m *machine, _ []string) error {
 			defer cli.ShareMemory(ctx)()
 			m.store.Log = visible.NewLog(a.Err, !cli.Terminal(a.Err), slog.LevelInfo)
 			if onDemand {
@@ -34,14 +34,14 @@ func runCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func stopCommand(a *cli.App) *cobra.Command {
+func (w Work) stopCommand(a *cli.App) *cobra.Command {
 	var remove, ofUser bool
 	c := &cobra.Command{
 		Use: "stop", Short: "stop the store's nodes, as before unplugging a disk", Args: cli.Exactly(0),
 		Long: "The next command that needs the nodes starts them again, and so does a scheduled backup.\n" +
 			"An off-site run gets 10 seconds to finish. It is then interrupted, and resumes later.",
 		Example: "  holdfast store stop",
-		RunE: onStore(a, func(ctx context.Context, _ *machine, _ []string) error {
+		RunE: w.onStore(a, func(ctx context.Context, _ *machine, _ []string) error {
 			if err := thisstore.Stop(ctx, a); err != nil {
 				return err
 			}

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"slices"
 
-	"holdfast/cmd/holdfast/cli"
+	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/setupcmd"
 	"holdfast/cmd/holdfast/thisstore"
-	"holdfast/cmd/holdfast/vaultcmd"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/store/seats"
@@ -70,7 +68,7 @@ func (m *machine) rescue(ctx context.Context, v *vault.Session, words ownerFlags
 		return err
 	}
 	if _, err := owner.Change(ctx, v, charters.Change{Renew: true}, nil); err != nil {
-		return cli.MoreHint{Err: err, Step: remedy.Stepf("the disk is replaced, so run the same command again to finish")}
+		return diagnosis.MoreHint{Err: err, Step: remedy.Stepf("the disk is replaced, so run the same command again to finish")}
 	}
 	m.Say("the vault goes on with the same kit, and takes backups again")
 	m.sayRebuilding()
@@ -98,7 +96,7 @@ func (m *machine) renew(ctx context.Context, v *vault.Session, words ownerFlags)
 		next.Members = withZones(m.layout, next.Members)
 		return nil
 	}}
-	err := vaultcmd.ReportOn(ctx, m.App, v, words.yes, func() (charters.Changed, error) {
+	err := m.work.ReportOn(ctx, m.App, v, words.yes, func() (charters.Changed, error) {
 		return v.Charters.Change(ctx, words.kit.Entropy, change)
 	})
 	if err == nil && lostVotes {
@@ -132,7 +130,7 @@ func seatOfMember(l seats.Layout, member ledger.Member) (seats.Seat, bool) {
 func (m *machine) moveVault(ctx context.Context, name string, words ownerFlags) error {
 	step := m.ForStep(name)
 	step.In, step.Wait = m.In, m.Wait
-	err := setupcmd.MoveAgain(ctx, step, words.yes)
+	err := m.work.MoveAgain(ctx, step, words.yes)
 	if err != nil {
 		m.Say("the disk is replaced; the rest is the work of %v, which takes further flags", remedy.Command{"vault", "move", "--again"})
 	}

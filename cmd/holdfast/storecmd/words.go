@@ -6,8 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/atonce"
+	"holdfast/app/atonce"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/ordering"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -57,9 +58,6 @@ func (f *ownerFlags) need(m *machine, c ledger.Charter) error {
 
 // owner returns the person who has given the kit, if the seats obey that person in a vault.
 func (f *ownerFlags) owner(ctx context.Context, m *machine, v *vault.Session) (*atonce.Owner, error) {
-	owner, err := atonce.WithWords(m.App, f.kit.Entropy, f.yes)
-	if err != nil {
-		return nil, err
-	}
+	owner := ordering.WithWords(m.App, f.kit.Entropy, "", f.yes)
 	return owner, owner.Check(ctx, v)
 }

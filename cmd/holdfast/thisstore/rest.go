@@ -2,13 +2,11 @@ package thisstore
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"time"
 
+	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/health/situation"
 	"holdfast/node/ownstore"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
@@ -27,63 +25,6 @@ func Stop(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	return store.Stop(ctx)
-}
-
-// Rests reports whether what a timer only checks should wait, because a disk of a vault's store is meant to be away,
-// or may be about to go.
-func Rests(a *cli.App, vault string) bool {
-	store, homeless := Of(a)
-	if homeless != nil {
-		return false
-	}
-	isInRun := slices.ContainsFunc(unmounters(store, a), func(s jobs.State) bool { return s.Open })
-	if store.Rests() || isInRun {
-		return usesStore(store, vault)
-	}
-	_, isAway := UnmountedBy(a, vault)
-	return isAway
-}
-
-// UnmountedBy returns the job whose hooks have unmounted a disk of a vault's store, while that disk is away.
-//
-// SPEC: Between the runs of such a job, its absent disk raises no alarm.
-func UnmountedBy(a *cli.App, vault string) (_ jobs.State, isAway bool) {
-	store, homeless := Of(a)
-	if homeless != nil {
-		return jobs.State{}, false
-	}
-	for _, s := range unmounters(store, a) {
-		_, absent := Look(a)
-		if slices.ContainsFunc(s.Unmounted, func(path string) bool { return slices.Contains(absent, path) }) {
-			return s, usesStore(store, vault)
-		}
-	}
-	return jobs.State{}, false
-}
-
-func unmounters(store ownstore.Store, a *cli.App) []jobs.State {
-	return slices.DeleteFunc(jobs.OpenBook(store.Home).Look(a.Clock()), func(s jobs.State) bool { return !s.ExcusesDisk() })
-}
-
-func usesStore(store ownstore.Store, vault string) bool {
-	return len(situation.OfProfile(local.Home{Dir: store.Home}, vault).Folders) > 0
-}
-
-// Look returns the paths of the store's folders. One whose disk hangs or fails counts as present.
-func Look(a *cli.App) (present, absent []string) {
-	store, homeless := Of(a)
-	l, none := store.Layout()
-	if homeless != nil || none != nil {
-		return nil, nil
-	}
-	for _, f := range l.Folders {
-		if errors.Is(ownstore.GlanceAt(l, f), ownstore.ErrAbsent) {
-			absent = append(absent, f.Path)
-		} else {
-			present = append(present, f.Path)
-		}
-	}
-	return present, absent
 }
 
 // Check is one look of a timer at a vault, which may be in this machine's store.
@@ -124,8 +65,17 @@ func (c Check) Done() {
 	}
 }
 
-// LastEntry is ownstore.Store.LastEntry for this machine's store.
-func LastEntry(a *cli.App) time.Time {
-	store, _ := Of(a) // without a home there is no entry
-	return store.LastEntry()
+// Rests is jobrun.Rests for this machine's store.
+func Rests(a *cli.App, vault string) bool {
+	store, homeless := Of(a)
+	return homeless == nil && jobrun.Rests(store, vault, a.Clock())
+}
+
+// UnmountedBy is jobrun.UnmountedBy for this machine's store.
+func UnmountedBy(a *cli.App, vault string) (_ jobs.State, isAway bool) {
+	store, homeless := Of(a)
+	if homeless != nil {
+		return jobs.State{}, false
+	}
+	return jobrun.UnmountedBy(store, vault, a.Clock())
 }

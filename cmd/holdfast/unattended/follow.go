@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -15,9 +14,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
-	"holdfast/internal/system/stall"
 	"holdfast/offsite/destination"
-	"holdfast/offsite/layout"
 	"holdfast/placement/holdings"
 	"holdfast/vault/local"
 )
@@ -32,8 +29,6 @@ const BackgroundFlag = "background"
 const (
 	// startTime is how long a command waits for that line. It usually takes a few milliseconds.
 	startTime = 10 * time.Second
-	// glance is how long it waits for a disk.
-	glance = 200 * time.Millisecond
 	// usualRun is how long a copy may lack the last command's data without a warning.
 	usualRun = 5 * time.Minute
 )
@@ -101,7 +96,7 @@ func whyBehind(book destination.Book, stored, now time.Time) error {
 	for _, r := range slices.Backward(records) {
 		isStuck := holdings.Copy{Complete: r.Complete}.Lacks(stored) && now.Sub(stored) > usualRun
 		switch isDisk := r.Address.IsFolder(); {
-		case isDisk && IsAway(r.Address.Folder()):
+		case isDisk && destination.IsAway(r.Address.Folder()):
 			why = fmt.Errorf("%s is not there", r.Address)
 		case isDisk && r.Failure.Cause == destination.Away: // it has come back
 			return nil
@@ -116,12 +111,6 @@ func whyBehind(book destination.Book, stored, now time.Time) error {
 		}
 	}
 	return why
-}
-
-// IsAway reports whether a copy's folder is not there. It takes a disk that has to spin up for one that is there.
-func IsAway(folder string) bool {
-	_, err := stall.Within("", folder, glance, func() (os.FileInfo, error) { return os.Stat(filepath.Join(folder, layout.Marker)) })
-	return errors.Is(err, os.ErrNotExist)
 }
 
 // startBackground leaves a process that holds none of the caller's files, nor its folder, which may be about to be unmounted.

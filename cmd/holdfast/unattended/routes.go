@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"slices"
 	"strings"
 	"time"
 
@@ -59,16 +58,6 @@ func ShellFor(file string) notify.Shell {
 
 // RoutesOf returns the command, webhook and mailboxes of a table.
 func RoutesOf(s jobs.Setup) []notify.Route { return s.Notify.Config().Routes(ShellFor(s.File)) }
-
-// AddRoutes appends the routes that are not in the list yet.
-func AddRoutes(list, more []notify.Route) []notify.Route {
-	for _, r := range more {
-		if !slices.ContainsFunc(list, func(have notify.Route) bool { return have.Name == r.Name }) {
-			list = append(list, r)
-		}
-	}
-	return list
-}
 
 // Origin is embedded in every message that goes out on a route.
 type Origin struct {

@@ -13,10 +13,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/app/messages"
-	"holdfast/cmd/holdfast/atonce"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
+	"holdfast/cmd/holdfast/ordering"
+	"holdfast/cmd/holdfast/ruleflags"
 	"holdfast/erasure"
 	"holdfast/health"
 	"holdfast/health/newstext"
@@ -46,7 +47,7 @@ type ChangeFlags struct {
 	upgrade, yes, now           bool
 	strictHolds                 string
 	guarded, setsGuarded        bool
-	past                        LongPastFlags
+	past                        ruleflags.LongPastFlags
 	following                   charters.Following
 	decline, accept             []string
 	asksMore                    bool // than --replace-guardian
@@ -137,7 +138,7 @@ func (f *ChangeFlags) define(c *cobra.Command) {
 	fl.BoolVar(&f.upgrade, "upgrade", false, "upgrade the rules to version 2, which allows holds and guarded membership")
 	cli.TermFlag(fl, &f.strictHolds, "strict-holds", "", strictHoldsHelp+"; a higher limit waits like a deletion")
 	f.past.Define(fl, "unchanged")
-	DefineAbsentAfter(fl, &f.following, "unchanged")
+	ruleflags.DefineAbsentAfter(fl, &f.following, "unchanged")
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp+"; =false turns it off, which lowers protection")
 }
 
@@ -219,7 +220,7 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 		return nil
 	}
 	if f.now {
-		if err := atonce.RestartOld(ctx, a); err != nil {
+		if err := ordering.RestartOld(ctx, a); err != nil {
 			return err
 		}
 	}
@@ -237,7 +238,7 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 	if err := carryRefusals(ctx, s, &c); err != nil {
 		return err
 	}
-	c.Alter = f.past.alter(longpast.Of(s.Replica.Chain()), c.Alter)
+	c.Alter = f.past.Alter(longpast.Of(s.Replica.Chain()), c.Alter)
 	if request != "" {
 		k, err := s.Requests.Case(ctx, request)
 		if err != nil {
@@ -258,14 +259,11 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 
 // changeNow is applyChange for the owner of every seat.
 func changeNow(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, c charters.Change, yes bool) error {
-	owner, err := atonce.WithWords(a, words, yes)
-	if err != nil {
-		return err
-	}
+	owner := ordering.WithWords(a, words, "", yes)
 	if err := owner.Check(ctx, s); err != nil {
 		return err
 	}
-	review := func(waiting charters.Changed) error { return owner.ReviewChange(ctx, s, waiting) }
+	review := func(waiting charters.Changed) error { return ordering.ReviewChange(ctx, a, owner, s, waiting) }
 	return ReportOn(ctx, a, s, yes, func() (charters.Changed, error) { return owner.Change(ctx, s, c, review) })
 }
 
@@ -309,7 +307,7 @@ func ReportOn(ctx context.Context, a *cli.App, s *vault.Session, yes bool, chang
 		a.Say("%s", cmp.Or(newstext.TrustText(now.Follow), newstext.FollowText(now)))
 	}
 	if now := longpast.Of(s.Replica.Chain()); now != past {
-		a.Say("%s", LongPastText(now))
+		a.Say("%s", ruleflags.LongPastText(now))
 	}
 	if code, better := charters.BestCode(out.Charter); better && out.Charter.Operators() > before.Operators() {
 		a.Say("new data keeps the code %v. %d operators allow %v, but removing one of them then needs guardians: %v",

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
+	"holdfast/cmd/holdfast/ruleflags"
 	"holdfast/erasure"
 	"holdfast/health/newstext"
 	"holdfast/health/situation"
@@ -46,7 +47,7 @@ type createFlags struct {
 	language, pointer          string
 	yes, noPaper               bool
 	strictHolds                string
-	past                       LongPastFlags
+	past                       ruleflags.LongPastFlags
 	guarded                    bool
 	following                  charters.Following
 }
@@ -82,7 +83,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "automatic expiry: number of newer complete snapshots of the same device and source that must exist")
 	cli.TermFlag(fl, &f.strictHolds, "strict-holds", "0", strictHoldsHelp)
 	f.past.Define(fl, "on with --expiry-after")
-	DefineAbsentAfter(fl, &f.following, NewVaultsFollow)
+	ruleflags.DefineAbsentAfter(fl, &f.following, ruleflags.NewVaultsFollow)
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp)
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append, gateway or full")
 	fl.StringVar(&f.kit, "kit", "", "where to write the recovery kit (default: NAME-kit.txt)")
@@ -203,7 +204,7 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 		confirm = func(p vault.Plan) error { return confirmPlan(a, p) }
 	}
 	c.Confirm = func(p vault.Plan) error {
-		if err := f.checkTimes(AllowsShortTimes(p.Network)); err != nil || confirm == nil {
+		if err := f.checkTimes(ruleflags.AllowsShortTimes(p.Network)); err != nil || confirm == nil {
 			return err
 		}
 		return confirm(p)
@@ -268,7 +269,7 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 			a.Say("%s", trust)
 		}
 		if past := f.longPast(); past.On() {
-			a.Say("%s", LongPastText(past))
+			a.Say("%s", ruleflags.LongPastText(past))
 		}
 		guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
 		if f.pointer != "" {
@@ -327,4 +328,22 @@ func showAlone(a *cli.App, w io.Writer, p vault.Plan) {
 	}
 	guard := remedy.Stepf("to require approval, add guardians: %v", remedy.Command{"vault", "change", "--phrase-file", "KIT", "--guardian", "FILE", "--guardian", "FILE"})
 	cli.Writef(w, "%s\n", a.Sprintf("the kit alone is enough to delete everything %s; %v", when, guard))
+}
+
+// checkTimes refuses the times that the new vault cannot have.
+func (f createFlags) checkTimes(allowsShort bool) error {
+	for _, t := range []struct {
+		flag, text string
+		within     ruleflags.TimeRange
+	}{
+		{"retention", f.retention, ruleflags.TimeRange{Most: ledger.MostRetention}},
+		{"cooling-off", f.cooling, ruleflags.TimeRange{Least: ledger.LeastCooling, Most: ledger.MostCooling}},
+		{"trash", f.trash, ruleflags.TimeRange{Most: ledger.MostTrash}},
+		{"strict-holds", f.strictHolds, ruleflags.TimeRange{Most: ledger.MostStrictHolds}},
+	} {
+		if _, err := t.within.Parse(t.text, allowsShort); err != nil && t.text != "" {
+			return exit.BadValue(t.flag, err)
+		}
+	}
+	return nil
 }

@@ -1,48 +1,59 @@
 package archtest
 
 import (
-	"maps"
-	"path"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// runs has the commands that run others.
-var runs = map[string][]string{
-	"setupcmd":   {"vaultcmd", "jobcmd", "watchcmd", "offsitecmd"},
-	"storecmd":   {"vaultcmd", "setupcmd"},
-	"offsitecmd": {"vaultcmd"},
-	"jobcmd":     {"backupcmd", "releasecmd", "offsitecmd", "watchcmd"},
-	"servecmd":   {"offsitecmd"},
-	"recovercmd": {"inspectcmd", "restorecmd"},
-	"inspectcmd": {"restorecmd"},
-	"labcmd":     {"servecmd"},
-}
-
-// A command's package imports another's only if it runs that command.
+// A command that runs another gets its function from root.
 func TestCommandsDoNotImportEachOther(t *testing.T) {
-	var want []string
-	for command, others := range runs {
-		for _, other := range others {
-			want = append(want, command+" runs "+other)
-		}
-	}
-	slices.Sort(want)
 	isCommand := func(pkg string) bool { return strings.HasPrefix(pkg, module+"/cmd/") && strings.HasSuffix(pkg, "cmd") }
 	eachSystem(t, func(t *testing.T, goos string) {
-		found := map[string]bool{}
 		for pkg, imports := range graph(t, goos) {
 			for _, other := range imports {
 				if isCommand(pkg) && isCommand(other) {
-					found[path.Base(pkg)+" runs "+path.Base(other)] = true
+					t.Errorf("%s imports %s; share the code below both, or let root pass the function", pkg, other)
 				}
 			}
 		}
-		if got := slices.Sorted(maps.Keys(found)); !slices.Equal(got, want) {
-			t.Errorf("the imports say:\n%q\nand the list of this test:\n%q", got, want)
-		}
 	})
+}
+
+// A command without help is never typed, and only carries a name or some flags.
+func TestNoCommandStandsInForAnother(t *testing.T) {
+	for name, source := range programSources(t) {
+		if !strings.Contains(source, "cobra.Command") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, source, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for node := range ast.Preorder(file) {
+			if isStandIn(node) {
+				t.Errorf("%s makes a command without Short; pass plain facts, or a set of flags", name)
+			}
+		}
+	}
+}
+
+func isStandIn(node ast.Node) bool {
+	isCommand := func(e ast.Expr) bool { return e != nil && types.ExprString(e) == "cobra.Command" }
+	switch n := node.(type) {
+	case *ast.CallExpr:
+		return types.ExprString(n.Fun) == "new" && isCommand(n.Args[0])
+	case *ast.CompositeLit:
+		return isCommand(n.Type) && !slices.ContainsFunc(n.Elts, func(e ast.Expr) bool {
+			field, isKeyed := e.(*ast.KeyValueExpr)
+			return isKeyed && types.ExprString(field.Key) == "Short"
+		})
+	}
+	return false
 }
 
 func TestOnlyRootExecutesACommandLine(t *testing.T) {
