@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -32,6 +33,8 @@ type Config struct {
 	WholeCopy func(context.Context) (*download.Copy, error)
 	// CopyAt is where Copy is read.
 	CopyAt remote.Address
+	// CopyAsOf is the time up to which it is read; zero for its newest state.
+	CopyAsOf time.Time
 	// Branch names the branch of Copy whose rules and buckets are taken; empty for the main one.
 	Branch string
 	// OtherBranch says what becomes of the snapshots of the others.
@@ -50,14 +53,12 @@ type Config struct {
 	Short func(context.Context, Shortage) error
 	// Accept is called before the switch with a result that is not Proven. Its error ends the move.
 	Accept func(context.Context, Result) error
-	// Lost is told of each item that cannot be carried.
-	Lost func(Item)
 	// Carrying runs the copy of the snapshots, so that it can show the progress.
 	Carrying func(context.Context, *vault.Session, func(backuprun.Backup) error) error
 	// Fetching is given a count of the bytes that a long step has received. End is called after the step.
 	Fetching func(ctx context.Context, received func() int64) (end func())
-	// Step is told what the move does next.
-	Step func(text string)
+	// Events is told what the move does and finds.
+	Events func(Event)
 }
 
 // Move is the move of one vault. Its caller holds setup.Lock from Find on, unless Review ends the first pass.

@@ -138,7 +138,7 @@ func (m *Move) CarryLate(ctx context.Context) (Result, error) {
 
 func (p *pass) lose(i Item) {
 	p.result.Lost++
-	p.Lost(i)
+	p.Events(NotCarried{i})
 }
 
 func (p *pass) loseInBucket(l bucketcopy.Loss) {
@@ -200,7 +200,7 @@ func (p *pass) carryPlan(ctx context.Context, plan *carry.Copy, to *vault.Sessio
 	if plan.NotStrict = p.from.notStrict; len(plan.Todo) == 0 {
 		err = run(backuprun.Backup{}) // it still passes on new holds
 	} else {
-		p.Step(fmt.Sprintf("carrying snapshots and objects: %d", len(plan.Todo)))
+		p.Events(Step{fmt.Sprintf("carrying snapshots and objects: %d", len(plan.Todo))})
 		err = p.Carrying(ctx, to, run)
 	}
 	if err = errors.Join(err, plan.Unsaved); err != nil {
@@ -279,7 +279,7 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 		return nil
 	}
 	if !p.from.buckets.Empty() {
-		p.Step("carrying buckets and pins")
+		p.Events(Step{"carrying buckets and pins"})
 		before := p.from.Received()
 		defer p.Fetching(ctx, func() int64 { return p.from.Received() - before })()
 	}
@@ -310,7 +310,7 @@ func (p *pass) carryBuckets(ctx context.Context) (err error) {
 //
 // SPEC: Each pass reads back what no earlier pass has read back.
 func (p *pass) readBack(ctx context.Context) error {
-	p.Step("reading the copy back")
+	p.Events(Step{"reading the copy back"})
 	h := p.Home
 	h.Cache = filepath.Join(h.CacheDir(p.New), "read-back")
 	if err := linkguard.RemoveAll(h.Cache); err != nil {

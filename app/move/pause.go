@@ -53,7 +53,7 @@ func (m *Move) pauseProfile(ctx context.Context, p *pause, name string) error {
 		if s.profile != name {
 			continue
 		}
-		m.Step("stopping the gateway for the last differences")
+		m.Events(Step{"stopping the gateway for the last differences"})
 		if err := m.stop(ctx, s); err != nil {
 			return fmt.Errorf("stop %s: %w", s.Name, err)
 		}

@@ -59,7 +59,6 @@ type mover struct {
 	announced   bool           // this run has shown the kit
 	goesFirst   bool           // jobs write to the new vault
 	unsaved     bool           // one of them has failed
-	wasDone     bool           // before this run, which therefore has not looked at the old vault
 }
 
 func newMover(s *session) *mover { return &mover{session: s, plan: s.plan} }
@@ -166,35 +165,28 @@ func (m *mover) run(ctx context.Context) error {
 }
 
 // proceed takes the move that was found as far as the flags allow.
-func (m *mover) proceed(ctx context.Context) (err error) {
+func (m *mover) proceed(ctx context.Context) error {
 	m.plan.Name = m.move.Name
 	if err := m.choose(); err != nil {
 		return err
 	}
 	m.hintsAbout(m.move.Old)
-	var undone []string
-	stopsShort := m.session.timers.Dry || m.noSwitch
+	out, err := m.move.Run(ctx, move.Request{DryRun: m.session.timers.Dry, NoSwitch: m.noSwitch, Late: m.late, OfSetup: m.ofSetup})
 	switch {
+	case err != nil:
+		return err
 	case m.late:
-		return m.carryLate(ctx)
-	case m.move.Stage == move.Moved && m.ofSetup && m.copy != nil: // an earlier run has come that far
-		return m.checkSameTime()
-	case m.move.Stage == move.Moved:
-		m.wasDone = true
-		defer m.session.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
-			m.plan.Name, typed.FormatTime(m.move.Switched))
-	case m.move.Stage == move.Copying && stopsShort:
-		err = m.move.Pass(ctx)
-	case m.session.timers.Dry:
+		return m.concludeLate(out)
+	case out.AwaitsSwitch:
 		m.session.say("The copy is complete. The same command without --dry-run finishes the switch.")
 		return nil
-	default:
-		undone, err = m.move.Finish(ctx)
+	case out.WasDone && m.ofSetup && m.copy != nil:
+		return nil
+	case out.WasDone:
+		defer m.session.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again",
+			m.plan.Name, typed.FormatTime(m.move.Switched))
 	}
-	if err != nil {
-		return err
-	}
-	return m.conclude(undone)
+	return m.conclude(out)
 }
 
 // config checks the flags, and the files that they name. It asks no node.
@@ -210,9 +202,8 @@ func (m *mover) config() (c move.Config, err error) {
 		return c, err
 	}
 	c = move.Config{
-		Program: "holdfast " + cli.Version(), Review: m.review, Accept: m.accept, Lost: m.showLost,
+		Program: "holdfast " + cli.Version(), Review: m.review, Accept: m.accept, Events: m.show,
 		BackUp: m.backUpFirst, Short: m.settleShortage, NoRoomCheck: m.session.from.NoRoomCheck,
-		Step: func(text string) { m.session.Say("%s", text) },
 		Fetching: func(ctx context.Context, received func() int64) func() {
 			return progress.Fetching(ctx, m.session.App, received)
 		},
@@ -272,8 +263,8 @@ func (m *mover) explain(ctx context.Context, err error) error {
 		return nil
 	case isShort:
 		return m.adviseForToday(err, short)
-	case errors.Is(err, table.ErrFull) && m.move != nil && !m.isOnOwnDisks(): // the count of the room cannot tell a node's volumes apart
-		return exit.WithRemedy(err, exit.Full, largerMainVolume("ask the operators for more space", nil))
+	case errors.Is(err, table.ErrFull) && m.move != nil && !m.move.IsOnOwnDisks(): // the count of the room cannot tell a node's volumes apart
+		return exit.WithRemedy(err, exit.Full, move.LargerMainVolume("ask the operators for more space", nil))
 	case errors.Is(err, errPlanned):
 		m.session.Say("nothing was made; next: run the same command without --dry-run")
 		return nil
@@ -283,6 +274,8 @@ func (m *mover) explain(ctx context.Context, err error) error {
 		return exit.WithRemedy(err, exit.NoRight,
 			remedy.Stepf("run the command on a machine with full rights; or first, with the kit or with guardians' shares: %v",
 				remedy.Command{"recover", "--name", fmt.Sprintf("%.54s-read", m.plan.Name), "--phrase-file", "KIT"}))
+	case errors.Is(err, move.ErrNotMoved):
+		return exit.Usagef("--late is for a vault that has been moved; run the command without it")
 	case errors.Is(err, move.ErrNoSuchItem):
 		return exit.WithHint(err, exit.Usage,
 			"--leave takes what the same command lists with --dry-run; --skip takes a bucket, or 8 digits of a snapshot's ID")

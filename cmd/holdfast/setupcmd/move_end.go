@@ -11,24 +11,28 @@ import (
 	"holdfast/app/move"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
-	"holdfast/cmd/holdfast/guarding"
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
-	"holdfast/offsite/destination"
-	"holdfast/recovery/resume"
-	"holdfast/vault/oldvault"
 )
 
-func (m *mover) showLost(i move.Item) {
-	if m.session.JSON {
-		m.session.Emit(moveLostMessage{i.Kind, i.Name, prose.OneLine(i.Err.Error())})
-		return
+func (m *mover) show(event move.Event) {
+	switch e := event.(type) {
+	case move.Step:
+		m.session.Say("%s", e.Text)
+	case move.NotCarried:
+		i := e.Item
+		m.session.Report(moveLostMessage{i.Kind, i.Name, prose.OneLine(i.Err.Error())}, func() {
+			m.session.WarnAs(messages.WarnNotCarried, "%s %s is not carried: %v", i.Kind.Singular(), i.Name, i.Err)
+		})
+	case move.SpaceCounted:
+		m.showSpace(e)
+	case move.NotSetAside:
+		m.session.Warn("the gateway needs --vault %s from now on: %v", m.plan.Name, e.Err)
 	}
-	m.session.WarnAs(messages.WarnNotCarried, "%s %s is not carried: %v", i.Kind.Singular(), i.Name, i.Err)
 }
 
 // hintsAbout keeps hints from naming the vault where commands find it anyway.
@@ -97,7 +101,7 @@ func (m *mover) showResult(r move.Result) {
 }
 
 // conclude ends a run whose passes have ended.
-func (m *mover) conclude(undone []string) error {
+func (m *mover) conclude(out move.Outcome) error {
 	r := m.move.Result
 	m.plan.Written = m.move.Kit()
 	if p, err := m.plan.Home.Load(m.plan.Name); err == nil && p.Vault == m.move.New {
@@ -113,7 +117,10 @@ func (m *mover) conclude(undone []string) error {
 		}
 		return m.errUnfinished()
 	}
-	m.warnOfOldLocks()
+	for _, c := range m.move.OldLocks() {
+		m.session.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: %v",
+			c.Place(), health.Date(c.Former.LockedUntil, m.session.Clock()), remedy.Command{"offsite", "run"})
+	}
 	for _, advice := range move.Stranded(m.plan.Home, m.plan.Name) {
 		m.session.Warn("%s", advice)
 	}
@@ -122,9 +129,11 @@ func (m *mover) conclude(undone []string) error {
 		m.session.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.",
 			m.plan.Name, m.plan.Name)
 		m.showBehind(r.Behind)
-		todo = m.todoAfter(r, undone)
+		todo = todoOf(m.move.Todo(m.plan, out))
 	} else {
-		todo = m.concludeCopy(r, undone)
+		m.concludeCopy(r)
+		todo = todoOf(m.move.SetInterimAside())
+		todo = append(todo, todoOf(m.move.TodoAfterCopy(m.plan, out, m.ofSetup))...)
 	}
 	if m.ofSetup { // it ends with a list of its own, which has the kit
 		m.forSetup = slices.Concat(m.session.left, todo)
@@ -134,8 +143,8 @@ func (m *mover) conclude(undone []string) error {
 	todo = slices.Concat(m.session.papersOf(m.plan.Charter), m.session.left, todo)
 	m.session.say("\nWhat you still have to do:")
 	m.session.showTodo(todo)
-	if m.emitEnd(todo); len(undone) > 0 {
-		return exit.WithHint(errors.New("the vault is moved, but "+undone[0]), exit.Attention, "the list above has all that is left")
+	if m.emitEnd(todo); len(out.Undone) > 0 {
+		return exit.WithHint(errors.New("the vault is moved, but "+out.Undone[0]), exit.Attention, "the list above has all that is left")
 	}
 	if m.unsaved {
 		return exit.WithHint(errors.New("the vault is moved, but a job has not saved today's files"), exit.Attention, "the list above has all that is left")
@@ -143,33 +152,8 @@ func (m *mover) conclude(undone []string) error {
 	return m.errUnfinished()
 }
 
-// warnOfOldLocks is for the off-site copies, which follow the new vault from the switch on.
-func (m *mover) warnOfOldLocks() {
-	p, err := m.plan.Home.Load(m.plan.Name)
-	if err != nil {
-		return
-	}
-	records, _ := destination.Open(m.plan.Home, p).List() // status reports one that cannot be read
-	for _, r := range records {
-		if old, now := r.Former, m.session.Clock(); old.Vault == m.move.Old && old.LockedUntil.After(now) {
-			m.session.Warn("no run will renew the locks of the old vault's copy at %s, so it is locked only until %s; to copy the new vault there now: %v",
-				r.Place(), health.Date(old.LockedUntil, now), remedy.Command{"offsite", "run"})
-		}
-	}
-}
-
-// carryLate lists strict holds as the move did, which a plain copy would not.
-func (m *mover) carryLate(ctx context.Context) (err error) {
-	if m.move.Stage != move.Moved && oldvault.Is(m.plan.Home, m.move.Name) {
-		return exit.WithRemedy(fmt.Errorf("--late continues only the last move, and that was not out of %s", m.move.Name), exit.Usage,
-			remedy.Stepf("to copy its snapshots instead: %v", remedy.Command{"copy", "--vault", m.move.Name, "--to", "NEW"}))
-	}
-	if m.move.Stage != move.Moved {
-		return exit.Usagef("--late is for a vault that has been moved; run the command without it")
-	}
-	if m.move.Result, err = m.move.CarryLate(ctx); err != nil {
-		return err
-	}
+// concludeLate ends a run of --late.
+func (m *mover) concludeLate(out move.Outcome) error {
 	r := m.move.Result
 	m.showResult(r)
 	if m.emitEnd(nil); r.Lost > 0 {
@@ -179,7 +163,7 @@ func (m *mover) carryLate(ctx context.Context) (err error) {
 		return exit.WithHint(errors.New("the old vault may have data that the new one lacks"), exit.Network, "remove the cause that is named above, and run the same command again")
 	}
 	if !r.Behind.Quorum && m.copy == nil {
-		m.session.showTodo(m.endOfOld(r))
+		m.session.showTodo(todoOf(m.move.EndOfOld(out)))
 	}
 	return nil
 }
@@ -206,44 +190,4 @@ func (m *mover) showBehind(b move.Behind) {
 		m.session.say("The old vault has no quorum, so nothing can be deleted from it, and it keeps its space on the remaining nodes.")
 	}
 	m.session.say("Anyone who has the old words can still read the old vault, but not the new one.")
-}
-
-// isReplaced reports whether a device is a lost machine whose work this one has taken over.
-func (m *mover) isReplaced(d move.Device) bool {
-	record, _ := m.plan.Successor().Book().Load() // without it the device is listed
-	return slices.ContainsFunc(record.Machines, func(l resume.Lost) bool { return l.IsGone() && l.Device == d.Key })
-}
-
-func (m *mover) todoAfter(r move.Result, undone []string) (all []messages.Todo) {
-	add := func(kind, text string, items ...string) {
-		all = append(all, messages.Todo{Kind: kind, Message: text, Items: prose.ListOf(items)})
-	}
-	for _, text := range undone {
-		add("fix_switch", "Fix this: "+text+".")
-	}
-	if people := guarding.Serving(m.plan.Charter); len(people) > 0 {
-		add("tell_guardians", "Ask each guardian to confirm their share of the new vault. An invited one needs no flags:",
-			remedy.Command{"guardian", "confirm", "--key", "FILE", "--vault", m.move.New.String(), "--bootstrap", "ADDR"}.String())
-	}
-	late := remedy.Command{"vault", "move", "--late", "--vault", m.plan.Name}.Step()
-	devices := slices.DeleteFunc(slices.Clone(r.Behind.Devices), m.isReplaced)
-	for _, d := range devices {
-		commands := []string{remedy.Command{"vault", "join", "--name", "NAME", "--rights", string(d.Rights), "--phrase-file", "NEW-KIT"}.String()}
-		if d.Gateway {
-			add("copy_late", "If a gateway still runs on device "+d.Name+", stop it. Then carry its last writes, on this machine:", late.String())
-			commands = append(commands, remedy.Command{"serve", "s3", "--vault", "NAME", "--take-over", "--phrase-file", "NEW-KIT"}.String())
-		}
-		add("join_device", "Device "+d.Name+" still uses the old vault. If it is yours, it must join the new one, and name that in its jobs"+
-			prose.Mark(d.Gateway, ". Copy its s3-keys.toml and ipfs-tokens.toml into the new vault's folder")+":", commands...)
-	}
-	if len(devices) > 0 {
-		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:", late.String())
-	}
-	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
-	add("keep_old", "Keep the old nodes until the new kit is off this machine and the new vault passes this check"+prose.Mark(r.Thin, ", which it does not yet")+":",
-		remedy.Command{"status", "--exit-code", "--vault", m.plan.Name}.String())
-	if move.SourceOf(m.plan.Home, m.move.New).Whole && destination.Any(m.plan.Home, m.plan.Name) {
-		add("keep_old_kit", "Keep the old kit as long as the old vault has off-site copies. Check that each copy of the new vault becomes complete:", remedy.Command{"offsite", "list", "--vault", m.plan.Name}.String())
-	}
-	return append(all, m.endOfOld(r)...)
 }

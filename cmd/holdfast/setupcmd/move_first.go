@@ -15,7 +15,6 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/vault/jobs"
 )
 
 // This file holds how today's files go before the history, in vault move and in setup, when the old vault has no quorum.
@@ -27,7 +26,7 @@ const (
 
 // backUpFirst runs the jobs of the old vault, which find the new one by themselves.
 func (m *mover) backUpFirst(ctx context.Context) (saved bool) {
-	all := m.jobsOfOld()
+	all := m.move.JobsOfOld()
 	m.goesFirst = len(all) > 0
 	if m.ofSetup { // it has run them
 		return !m.unsaved
@@ -53,26 +52,6 @@ func (m *mover) backUpFirst(ctx context.Context) (saved bool) {
 		}
 	}
 	return !m.unsaved
-}
-
-// jobsOfOld returns the old vault's jobs in holdfast.toml, and those of other files that have run.
-func (m *mover) jobsOfOld() (all []jobs.Job) {
-	files := []string{m.plan.Draft.File}
-	for _, ran := range jobs.OpenBook(m.plan.Home.Dir).Look(m.session.Clock()) {
-		if ran.Vault == m.move.Old.String() && ran.File != "" && !slices.Contains(files, ran.File) {
-			files = append(files, ran.File)
-		}
-	}
-	for _, file := range files {
-		d, _ := jobs.OpenDraft(file) // the job's alarm reports a file that cannot be read
-		for _, j := range d.Jobs {
-			name, _ := m.plan.Home.Find(j.Value("vault"))
-			if p, err := m.plan.Home.Load(name); err == nil && p.Vault == m.move.Old {
-				all = append(all, j)
-			}
-		}
-	}
-	return all
 }
 
 // startMove is setup's first step if the vault takes no backups. It makes the new vault, and leaves the history to

@@ -66,7 +66,12 @@ func (m *mover) emitEnd(todo []messages.Todo) {
 	if end.Doubts = prose.ListOf(end.Doubts); n.Stage == move.Moved {
 		end.Switched, end.OldName, end.NewName = true, n.OldName, n.Name
 	}
-	if m.session.JSON {
-		m.session.Emit(end)
+	m.session.Record(end)
+}
+
+func todoOf(tasks []move.Task) (all []messages.Todo) {
+	for _, t := range tasks {
+		all = append(all, messages.Todo(t))
 	}
+	return all
 }

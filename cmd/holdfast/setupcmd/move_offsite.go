@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"holdfast/app/messages"
 	"holdfast/app/move"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/access"
@@ -18,7 +17,6 @@ import (
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/offsite/destination"
 	"holdfast/recovery/download"
 	"holdfast/recovery/offline"
 	"holdfast/recovery/room"
@@ -78,6 +76,7 @@ func (m *mover) moveFromCopy(ctx context.Context, config move.Config) error {
 	}
 	config.Copy, config.Branch, config.OtherBranch = m.copy.Copy, m.session.from.Branch, move.Answer(m.session.from.OtherBranch)
 	config.CopyAt = m.copy.Address
+	config.CopyAsOf = m.copy.AsOf
 	if !m.copy.AsOf.IsZero() {
 		config.WholeCopy = m.copy.Whole
 	}
@@ -115,33 +114,13 @@ func (m *mover) errUnfinished() error {
 }
 
 // checkKitIsNewest comes before anything is made. Setup and a repeated move only warn: their owner has seen the data.
-//
-// SPEC: The command refuses a kit if the copy also holds a newer vault whose first upload has finished.
 func (m *mover) checkKitIsNewest() error {
-	isChosen := m.older || m.again || m.ofSetup || m.move.Created() || m.move.HasOld()
-	if next := m.copy.Successor; isChosen || next.Began.IsZero() || next.IsUnfinished {
+	isChosen := m.older || m.again || m.ofSetup
+	if isChosen || !m.move.HasNewerVault() {
 		return nil
 	}
 	return exit.WithHint(errors.New("nothing was made, because this kit may be outdated and bring old data back"), exit.WrongPhrase,
 		"give the newer vault's kit; if that vault is a mistake, an intruder's or another machine's, add --"+olderFlag)
-}
-
-// setInterimAside lets the filled vault take the place of one that a gateway has begun while the copy could not be asked.
-func (m *mover) setInterimAside() (todo []messages.Todo) {
-	names, _ := m.plan.Home.Names() // the move has listed them
-	for _, name := range names {
-		asked, found, _ := destination.AskedOf(m.plan.Home, name) // a damaged note proves nothing
-		isInterim := found && asked.Earlier && asked.Address.SamePlace(m.copy.Address)
-		if name == m.plan.Name || !isInterim {
-			continue
-		}
-		if err := m.plan.Home.SetAside(name, true); err != nil {
-			m.session.Warn("the gateway needs --vault %s from now on: %v", m.plan.Name, err)
-		}
-		todo = append(todo, messages.Todo{Kind: "restart", Message: "Start the gateway anew. What clients have written since the loss stays in vault " + name + ":",
-			Items: []string{remedy.Command{"bucket", "list", "--vault", name}.String()}})
-	}
-	return todo
 }
 
 // keyOfCopy names the vault by this machine's profile, if that may read and no kit is given.
@@ -194,16 +173,6 @@ func (m *mover) makeNewStore(ctx context.Context) (err error) {
 	return thisstore.Start(ctx)
 }
 
-// checkSameTime refuses to take a finished move for one that has read the copy as of another time.
-func (m *mover) checkSameTime() error {
-	if m.move.AsOf.Equal(m.copy.AsOf) {
-		return nil
-	}
-	return exit.WithRemedy(fmt.Errorf("nothing was carried now, because vault %s was already filled from the copy as of another time", m.plan.Name), exit.Usage,
-		remedy.Stepf("to go on with that vault: %v", remedy.Command{"setup", "PATH"}),
-		remedy.Stepf("to fill a further one: %v with the same --from-offsite, --as-of and kit", remedy.Command{"vault", "move", "--again"}))
-}
-
 // announceCopy says what the move has to download, and warns of what an earlier run has carried.
 func (m *mover) announceCopy(s move.Survey) error {
 	if m.copy == nil {
@@ -253,7 +222,7 @@ func (m *mover) roomInStore(stored int64) (needs []room.Need) {
 }
 
 // concludeCopy is the end of a move from a copy.
-func (m *mover) concludeCopy(r move.Result, undone []string) []messages.Todo {
+func (m *mover) concludeCopy(r move.Result) {
 	m.session.say("\nVault %s is a new vault now, with a new kit. Keep the old kit too: only it opens the old copy.", m.plan.Name)
 	if m.move.HasOld() {
 		m.session.say("Jobs, watch, gateway and access keys follow. The old vault's keys stay on this machine as %s.", m.move.OldName)
@@ -262,39 +231,6 @@ func (m *mover) concludeCopy(r move.Result, undone []string) []messages.Todo {
 		}
 	}
 	m.session.say("The snapshots have new IDs.%s", prose.Mark(r.Behind.Past, " A rewind of the buckets reaches back only to now, and to held states."))
-	todo := m.setInterimAside()
-	add := func(kind, text string, items ...string) {
-		todo = append(todo, messages.Todo{Kind: kind, Message: text, Items: prose.ListOf(items)})
-	}
-	for _, text := range undone {
-		add("fix_switch", "Fix this: "+text+".")
-	}
-	if len(m.plan.Charter.Guardians) > 0 {
-		add("tell_guardians", "Ask each guardian to confirm their share of the new vault:", remedy.Command{"guardian", "confirm"}.String())
-	}
-	if len(r.Behind.Devices) > 1 || len(r.Behind.Devices) > 0 && m.move.HasOld() {
-		add("join_device", "Each other machine that used the old vault must join the new one:", remedy.Command{"vault", "join", "--phrase-file", "NEW-KIT"}.String())
-	}
-	if r.Behind.Past && !m.move.HasOld() {
-		add("new_keys", "The secrets of the buckets' access keys were not in the copy. A gateway that gets its keys from variables or a file "+
-			"needs only its start, and removed or revoked keys stay refused. Otherwise make new keys:", remedy.Command{"s3", "key", "add", "NAME"}.String())
-	}
-	if r.Behind.Past {
-		add("close_again", "The copy knows nothing after its last update. If you have closed a bucket or ended a key since then, do that again.")
-	}
-	if pending, _ := m.plan.Successor().Book().Pending(); len(pending) > 0 && !m.ofSetup { // setup names them itself
-		add(todoNotResumed, "The lost machine's jobs and other settings are NOT resumed yet. To be asked about each:", remedy.Command{"setup"}.String())
-	}
-	switch {
-	case m.ofSetup || destination.Any(m.plan.Home, m.plan.Name): // setup offers one itself
-	case m.copy.Address.IsFriend():
-		add("offsite", m.session.Sprintf("Give the new vault its copy. Ask your friend for the line of %v, then:",
-			remedy.Command{"offsite", "keep", "--new-line"}), remedy.Command{"offsite", "add", "LINE"}.String())
-	default:
-		add("offsite", "Give the new vault an off-site copy. After a break-in, use a new key:", remedy.Command{"offsite", "add", m.copy.Address.String()}.String())
-	}
-	add("keep_old", "Keep the old copy at least until the new vault's copy is complete, because only it may have your newest backups. Keep the old kit as long as the old copy exists.")
-	return todo
 }
 
 // startFromCopy is setup's first step with --from-offsite. It runs the move with the flags that both commands have,

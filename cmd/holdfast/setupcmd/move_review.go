@@ -33,9 +33,7 @@ func (m *mover) review(ctx context.Context, s move.Survey) error {
 		m.showContents(s)
 		m.showStates(s.States)
 	}
-	if m.session.JSON {
-		m.session.Emit(m.planOf(s, limit))
-	}
+	m.session.Record(m.planOf(s, limit))
 	if err := m.announceCopy(s); err != nil {
 		return err
 	}

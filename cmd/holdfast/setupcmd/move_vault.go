@@ -104,7 +104,7 @@ func (m *mover) newVault(ctx context.Context, s move.Survey) error {
 			return err
 		}
 	}
-	if err := m.countRoom(s); err != nil {
+	if err := m.move.CountRoom(s, move.RoomAt(m.plan.Chosen)); err != nil {
 		return err
 	}
 	limit, _ := m.rulesFor(s) // review has checked the flags
@@ -121,9 +121,7 @@ func (m *mover) confirmRules(ctx context.Context, old ledger.Charter, limit time
 	}
 	guarded := move.GuardsOperators(m.plan, old)
 	m.showRules(limit, guarded)
-	if m.session.JSON {
-		m.session.Emit(messages.MoveVault{NewVault: *m.session.vaultJSON(), StrictHolds: int64(limit / time.Second), Guarded: guarded})
-	}
+	m.session.Record(messages.MoveVault{NewVault: *m.session.vaultJSON(), StrictHolds: int64(limit / time.Second), Guarded: guarded})
 	if m.session.timers.Dry {
 		return errPlanned
 	}
@@ -230,8 +228,8 @@ func (m *mover) announceKit(ctx context.Context) error {
 		people = guarding.Serving(m.plan.Charter)
 	}
 	guarding.Appointed(ctx, m.session.App, m.move.NewName, people)
-	if m.session.JSON && m.copy == nil { // jobs may write to the new vault from now on
-		m.session.Emit(stepMessage{"kit", stateDone, "The new kit is written to " + m.plan.Written.File + ". Print it now, and keep the old one too.", m.session.papersOf(m.plan.Charter)})
+	if m.copy == nil { // jobs may write to the new vault from now on
+		m.session.Record(stepMessage{"kit", stateDone, "The new kit is written to " + m.plan.Written.File + ". Print it now, and keep the old one too.", m.session.papersOf(m.plan.Charter)})
 	}
 	m.session.say("The new kit is written. Do this now, while the data is carried:")
 	m.session.showTodo(m.session.papersOf(m.plan.Charter))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"holdfast/app/move"
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -22,7 +23,7 @@ import (
 
 const (
 	resumeStepName = "resume"
-	todoNotResumed = "not_resumed"
+	todoNotResumed = move.TodoNotResumed
 	todoNoJob      = "no_job"
 	todoSuddenLoss = "sudden_loss"
 )

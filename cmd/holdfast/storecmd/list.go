@@ -46,11 +46,8 @@ func (m *machine) list(ctx context.Context) (err error) {
 	}
 	mounted, _ := m.layout.AsMounted()
 	for _, f := range ownstore.Survey(ctx, mounted) {
-		if described := m.describe(ctx, f); m.JSON {
-			m.Emit(described)
-		} else {
-			m.print(described)
-		}
+		described := m.describe(ctx, f)
+		m.Report(described, func() { m.print(described) })
 	}
 	return nil
 }

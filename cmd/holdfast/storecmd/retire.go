@@ -55,11 +55,7 @@ func (m *machine) retire(ctx context.Context, name string) error {
 	if err := m.store.Free(ctx, m.layout, seat); err != nil {
 		return err
 	}
-	if m.JSON {
-		m.Emit(retiredMessage{name})
-	} else {
-		m.Printf("%s is retired, and its space is free\n", name)
-	}
+	m.Reportf(retiredMessage{name}, "%s is retired, and its space is free\n", name)
 	return nil
 }
 
