@@ -16,7 +16,6 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/p2p/denial"
 	"holdfast/vault/buckets/bucketview"
-	"holdfast/vault/failure"
 )
 
 const (
@@ -81,7 +80,7 @@ func (c condition) faults() map[concern.Kind][]concern.Concern {
 }
 
 func (c condition) unwritable() concern.Concern {
-	cause := causeIn(c.OwnStore && !c.Full, failure.Reword(c.Why, c.Trouble), c.Trouble)
+	cause := causeIn(c.OwnStore && !c.Full, c.Why, c.Trouble)
 	one := concern.Concern{
 		Kind: bucketview.GatewayUnwritable, Severity: concern.Critical,
 		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), cause),
@@ -165,7 +164,7 @@ func (c condition) uncommitted() concern.Concern {
 			typed.FormatTime(c.Since)),
 	}.With(c.next())
 	if c.Trouble != nil {
-		one.Subject += ": " + causeIn(c.OwnStore, failure.Text(c.Trouble), c.Trouble)
+		one.Subject += ": " + causeIn(c.OwnStore, c.Trouble.Error(), c.Trouble)
 	}
 	return one
 }

@@ -45,7 +45,7 @@ func (c *chore) judge(err error) (all []concern.Concern, decided bool) {
 	if !again && mayPass(err) {
 		return nil, false
 	}
-	cause := causeIn(c.store.Alone, failure.Text(err), err)
+	cause := causeIn(c.store.Alone, err.Error(), err)
 	return []concern.Concern{concern.Concern{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + cause}.With(nextFor(c.store, err))}, true
 }
 

@@ -38,7 +38,7 @@ func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
 		c.Subject = "the buckets cannot be read: their newest commit was deleted, or is damaged"
 		c = c.With(remedy.Stepf("%v shows whether it can be brought back", remedy.Command{"trash", "list"}))
 	case bucketview.Unchecked:
-		c.Subject, c.Next = "cannot check the buckets: "+failure.Shorten(prose.Gist(failure.Text(b.Err)), 200), hintRetry
+		c.Subject, c.Next = "cannot check the buckets: "+failure.Shorten(prose.Gist(b.Err.Error()), 200), hintRetry
 	case bucketview.Thin:
 		c.Subject = "the newest writes to the buckets are not on enough operators that answer"
 		switch {

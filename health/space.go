@@ -61,7 +61,7 @@ func (f Facts) FollowsFromVerdict(c concern.Concern) bool {
 	}
 	switch c.Kind {
 	case OperatorTrouble:
-		return f.Store.Alone && len(f.damagedFolders()) > 0 && strings.Contains(f.Headline().Subject, prose.Some(f.damagedFolders()))
+		return f.Store.Alone && f.namesDamagedFolders()
 	case DiskLow:
 		return f.lacksRoom() && slices.ContainsFunc(f.Disks, func(g seats.Gauge) bool { return g.Paths[0] == c.Key && g.IsFull() })
 	case JobFailed:

@@ -113,10 +113,9 @@ func (f Facts) explain(cause error) (why string, next remedy.Plan) {
 		}
 		return why, plan
 	case outage == OutageOther:
-		text := f.either(failure.Text(cause), failure.RewordForDisks(cause.Error(), cause))
-		return failure.Shorten(prose.Gist(text), 300), remedy.Planf("fix that cause, then: %v", remedy.Command{"watch", "--once"})
+		return failure.Shorten(prose.Gist(cause.Error()), 300), remedy.Planf("fix that cause, then: %v", remedy.Command{"watch", "--once"})
 	case outage == OutageRefused:
-		return failure.Shorten(prose.Gist(failure.Text(cause)), 300), f.orCopies(denial.Next(cause))
+		return failure.Shorten(prose.Gist(cause.Error()), 300), f.orCopies(denial.Next(cause))
 	case f.Standing.Answers == 0:
 		return "too few of its operators answer", f.orCopies(hintNetwork(f.WatchFlags))
 	case len(f.Standing.Silent) > 0:

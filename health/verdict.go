@@ -11,7 +11,6 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/p2p/denial"
 	"holdfast/vault/buckets/bucketview"
-	"holdfast/vault/failure"
 	"holdfast/vault/status"
 )
 
@@ -32,13 +31,24 @@ func (f Facts) ofVerdict() []concern.Concern {
 // next step if the vault is whole. Otherwise it is also among the concerns.
 func (f Facts) Headline() concern.Concern {
 	c := f.inOwnWords(f.headline())
-	if c.Kind == DataAtRisk || c.Kind == DataDamaged || f.Verdict() == status.VerdictReduced {
+	if f.blamesDisks(c) {
 		c.Subject += f.disksAtFault()
 	}
 	if slices.Contains([]concern.Kind{"", DataAtRisk, NoBackups}, c.Kind) {
 		c.Subject += SitesClause(f.Status.Sites)
 	}
 	return c
+}
+
+// blamesDisks reports whether a headline ends with disksAtFault.
+func (f Facts) blamesDisks(headline concern.Concern) bool {
+	return headline.Kind == DataAtRisk || headline.Kind == DataDamaged || f.Verdict() == status.VerdictReduced
+}
+
+// namesDamagedFolders reports whether the headline lists the damaged folders.
+func (f Facts) namesDamagedFolders() bool {
+	isFull := len(f.Status.Next(f.Standing).Full) > 0
+	return f.blamesDisks(f.Headline()) && !isFull && len(f.damagedFolders()) > 0
 }
 
 // disksAtFault continues a verdict with the working disks that are full, or have not proved what they hold.
@@ -143,7 +153,7 @@ func (f Facts) atRisk(next remedy.Plan) concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
 	text := "all of " + vault + " can be read, but too much spare data is missing; " + Margin(st)
 	if doubt := st.Buckets.Doubt(); doubt != nil {
-		text = vault + " lacks spare data, and " + failure.Text(doubt)
+		text = vault + " lacks spare data, and " + doubt.Error()
 	}
 	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible")+
 		prose.Mark(st.StoppedByChange(), ", because a change of the vault was interrupted")).With(next...)
@@ -204,9 +214,9 @@ func DoubtsBuckets(f status.Findings) bool { return errors.Is(f.Doubt, bucketvie
 // WhyBucketsUnknown words such a doubt.
 func WhyBucketsUnknown(f status.Findings, st status.Status) string {
 	if !f.Accepts {
-		return failure.Text(f.Doubt) + "; " + RefusesBackups(st)
+		return f.Doubt.Error() + "; " + RefusesBackups(st)
 	}
-	return failure.Text(f.Doubt) + "; everything else is there"
+	return f.Doubt.Error() + "; everything else is there"
 }
 
 // MayGo says how many more operators may be lost.

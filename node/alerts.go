@@ -211,7 +211,8 @@ func ofDisk(s Status) (list []Alert) {
 // alert and for doctor whether the capacity or the disk is the limit.
 func oversized(diskFree, room int64) bool { return diskFree-volume.ReservedBytes < room }
 
-func hintOversized() remedy.Remedy {
+// HintOversized is the step for a volume whose capacity is more than its disk has.
+func HintOversized() remedy.Remedy {
 	return remedy.Stepf("free some space on the disk, or lower the volume's capacity with %v", remedy.Command{"node", "volume", "resize"})
 }
 
@@ -230,7 +231,7 @@ func ofSpace(v volume.Status, all []volume.Status) []Alert {
 	}
 	switch {
 	case oversized(v.DiskFree, v.Capacity-v.Used):
-		one.Text, one.Remedy = one.Text+", because its disk has less room than its capacity offers", hintOversized()
+		one.Text, one.Remedy = one.Text+", because its disk has less room than its capacity offers", HintOversized()
 	case v.Fault != "":
 		one.Remedy = remedy.Stepf("correct the fault of its disk, which takes no writes")
 	case !slices.ContainsFunc(all, hasRoom):

@@ -10,14 +10,11 @@ import (
 	"holdfast/vault/replica"
 )
 
-// NodesError is a command's own verdict whose text speaks of nodes or shards. The owner of a store reads about his
-// disks in its place: of the one that is at fault, or else the wording for disks.
-type NodesError prose.TermsError
+// NodesError is a command's own verdict about stored data. The owner of a store reads of the disk that is at fault in
+// its place, if one is.
+type NodesError string
 
-func (e NodesError) Error() string { return e.Network }
-
-// ForDisks returns the wording for the owner of a store.
-func (e NodesError) ForDisks() string { return e.Disks }
+func (e NodesError) Error() string { return string(e) }
 
 // FolderError is a failure that the folders of a lone owner's store explain.
 type FolderError struct {

@@ -42,8 +42,8 @@ func (r Request) byHoldings(ctx context.Context, err error) error {
 func (r Request) inCopy(st status.Status, err error) error {
 	switch {
 	case len(st.Rescue.From) > 0:
-		gone := prose.TermsError{Network: "some data is gone from the nodes", Disks: "some data is gone from the disks"}
-		text := gone.Network + ", but " + health.InCopy(st)
+		gone := errors.New("some data is gone from where it was stored")
+		text := gone.Error() + ", but " + health.InCopy(st)
 		if hasChosenSteps(err) { // the command has listed what failed
 			text = err.Error() + "; " + text
 		}

@@ -9,7 +9,6 @@ import (
 	"holdfast/bucket/table"
 	"holdfast/health/situation"
 	"holdfast/internal/errkind"
-	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -69,8 +68,8 @@ func (r Request) inOwnWords(ctx context.Context, err error) error {
 	s := r.Session
 	if s != nil {
 		if w, _ := WaysOnFor(s); w.ordered != nil {
-			cause := prose.TermsError{Network: "the seats on a new disk have no votes yet", Disks: "the replacement of a disk is not finished"}
-			return remedy.Fail(StuckError{FolderError{cause.Network, errors.Join(err, cause)}, w}, r.kindOf(err), w.Plan()...)
+			cause := errors.New("the replacement of a disk is not finished")
+			return remedy.Fail(StuckError{FolderError{cause.Error(), errors.Join(err, cause)}, w}, r.kindOf(err), w.Plan()...)
 		}
 	}
 	err = r.withUnmounter(r.inFolders(r.Situation(), s != nil && someAreSilent(s), err))

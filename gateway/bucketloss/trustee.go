@@ -110,7 +110,7 @@ func (t *Trustee) look(ctx context.Context, s *tablestore.Store) {
 		if t.read > 0 {
 			since = t.goBack(ctx, s, time.UnixMilli(t.read), t.seenAt(t.read), time.Now().Add(searchTime)).UnixMilli() - 1
 		}
-		why := failure.Shorten(failure.Text(err), 200)
+		why := failure.Shorten(err.Error(), 200)
 		t.changes = append(t.changes, func(b *lossalarm.TrusteeBook) { b.Unread.Since, b.Unread.Why = since, why })
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/remedy"
@@ -27,25 +26,12 @@ func HappenedInPath(l snapshot.Loss) string {
 	return happened(visible.Text(cmp.Or(string(l.Path), "the backup")), "file", l.Change)
 }
 
-const lastIsDeleted = "; the last snapshot before that was deleted"
-
 // InSource returns the concern about one open loss.
 func InSource(l catalog.Loss) concern.Concern {
-	place := "the backup"
-	if len(l.Path) > 0 {
-		place = string(l.Path)
-	}
-	place = visible.Text(place + " on " + l.Newest.Info.Host)
-	what, name := happened(place, "file", l.Change), l.Newest.ID()
-	if l.Emptied && l.Change.After.Items > 0 {
-		what = place + " has a disk or a path that is empty now"
-	}
-	if l.Beyond {
-		what += ", and has suddenly lost other files too"
-	}
+	what, name := whatIsLost(l), l.Newest.ID()
 	c := concern.Concern{Kind: SuddenLoss, Key: l.Before + visible.Text(string(l.Path)), Severity: concern.Critical}
 	if !l.Last.Link.CID.Defined() {
-		c.Subject = what + lastIsDeleted
+		c.Subject = what + "; the last snapshot before that was deleted"
 		c = c.With(remedy.Stepf("look for another in %v and %v", remedy.Command{"snapshots"}, remedy.Command{"trash", "list"}),
 			remedy.Stepf("then run: %v", acceptFor(name, l)))
 		return c
@@ -73,6 +59,23 @@ func acceptFor(snapshot string, l catalog.Loss) remedy.Command {
 	return remedy.Command{"loss", "accept", fmt.Sprintf("%.8s", snapshot), "--only", l.ID()}
 }
 
+// whatIsLost begins the subject of a loss.
+func whatIsLost(l catalog.Loss) string {
+	place := "the backup"
+	if len(l.Path) > 0 {
+		place = string(l.Path)
+	}
+	place = visible.Text(place + " on " + l.Newest.Info.Host)
+	what := happened(place, "file", l.Change)
+	if l.Emptied && l.Change.After.Items > 0 {
+		what = place + " has a disk or a path that is empty now"
+	}
+	if l.Beyond {
+		what += ", and has suddenly lost other files too"
+	}
+	return what
+}
+
 // inVault is InSource, and knows of a snapshot that a move has not carried.
 func inVault(s *vault.Session, l catalog.Loss) concern.Concern {
 	c := InSource(l)
@@ -93,7 +96,7 @@ func inVault(s *vault.Session, l catalog.Loss) concern.Concern {
 		find = remedy.Stepf("%v%s%v", find, joint, remedy.Command{"snapshots", "--vault", old.Reader})
 		joint = ", or "
 	}
-	c.Subject = strings.TrimSuffix(c.Subject, lastIsDeleted) + "; the last snapshot before that " + where
+	c.Subject = whatIsLost(l) + "; the last snapshot before that " + where
 	return c.With(find, acceptFor(l.Newest.ID(), l).Step().When("after restoring it, or if this was intended"))
 }
 

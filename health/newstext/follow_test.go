@@ -24,7 +24,7 @@ func TestTheOperatorsChangesAreNews(t *testing.T) {
 	} {
 		before := v.Charter
 		v.Take(owner, c.step)
-		text := WhatHappened(news.News{Kind: news.NewsCharter, Before: before, Charter: v.Charter})
+		text := (Voice{}).WhatHappened(news.News{Kind: news.NewsCharter, Before: before, Charter: v.Charter})
 		if !strings.Contains(text, "made by the vault's operators") || !strings.Contains(text, c.want) {
 			t.Errorf("%s: %s", c.step.Kind, text)
 		}

@@ -70,12 +70,19 @@ func vetoCommand(k requests.Case, ch ledger.Charter) remedy.Remedy {
 }
 
 // Asked says who asks for what, and how far that has come.
-func Asked(k requests.Case, ch ledger.Charter) string {
+func (v Voice) Asked(k requests.Case, ch ledger.Charter) string {
 	if isOutdated(k, ch) {
 		// What it would have changed is not known any more. An upgrade ends so once all guardians have confirmed.
 		return fmt.Sprintf("%s asked for new rules; request %s has ended, because the vault's rules have changed since", Asker(k, ch), k.ID()[:8])
 	}
-	return fmt.Sprintf("%s asks to %s; request %s is %s", Asker(k, ch), wish(k, ch), k.ID()[:8], k.State)
+	return fmt.Sprintf("%s asks to %s; request %s is %s", Asker(k, ch), v.wish(k, ch), k.ID()[:8], stateOf(k))
+}
+
+func stateOf(k requests.Case) string {
+	if k.State == ledger.StateCertified {
+		return "carried out"
+	}
+	return string(k.State)
 }
 
 func isOutdated(k requests.Case, ch ledger.Charter) bool {

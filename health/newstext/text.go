@@ -21,11 +21,12 @@ import (
 // NewsText says in one sentence what has happened, and what can be done about it.
 func NewsText(n news.News) string { return Voice{}.Text(n).String() }
 
-func WhatHappened(n news.News) string {
+// WhatHappened is Text without the next step.
+func (v Voice) WhatHappened(n news.News) string {
 	switch n.Kind {
 	case news.NewsCharter:
 		by := prose.Mark(n.Charter.ByMembers(), ", made by the vault's operators")
-		return fmt.Sprintf("rule set %d is in force%s: %s", n.Charter.Number, by, strings.Join(changes(n.Before, n.Charter), ", "))
+		return fmt.Sprintf("rule set %d is in force%s: %s", n.Charter.Number, by, strings.Join(v.changes(n.Before, n.Charter), ", "))
 	case news.NewsEnrolled:
 		return named("machine", n.Who) + " was enrolled, or given other rights"
 	case news.NewsRevoked:
@@ -37,13 +38,13 @@ func WhatHappened(n news.News) string {
 		if wasEnacted(n) {
 			return fmt.Sprintf("%s asked for rule set %d; request %s was carried out", Asker(*n.Case, n.Charter), n.Enacted, n.Case.ID()[:8])
 		}
-		return Asked(*n.Case, n.Charter)
+		return v.Asked(*n.Case, n.Charter)
 	case news.NewsApproval:
 		return n.Who + " has approved " + what
 	case news.NewsVeto:
 		return n.Who + " has vetoed " + what
 	case news.NewsVoid:
-		return voided(n, "the operators no longer accept it")
+		return voided(n)
 	case news.NewsUndone:
 		return what + " was carried out, then undone"
 	case news.NewsRelease:
@@ -57,18 +58,18 @@ func WhatHappened(n news.News) string {
 		}
 		return fmt.Sprintf("LAST LOOK: %s can be carried out from %s on", what, typed.FormatTime(n.Until))
 	}
-	return what + " is " + string(n.Case.State)
+	return what + " is " + stateOf(*n.Case)
 }
 
 // wasEnacted reports whether a request has brought its charter into force. Members call it void, since the charter
 // under which it was made has ended.
 func wasEnacted(n news.News) bool { return n.Enacted > 0 && !n.Open }
 
-// voided words a request that is void. Refusal is the reason if the rules are still the same.
-func voided(n news.News, refusal string) string {
+// voided words a request that is void.
+func voided(n news.News) string {
 	why := "the vault's rules have changed"
 	if n.Case.Request.Charter == n.Charter.CID() {
-		why = refusal + ", as when its device's rights have changed"
+		why = "it is no longer accepted, as when its machine's rights have changed"
 	}
 	return fmt.Sprintf("request %.8s (%s) is void, because %s; it will not be carried out, and a new request needs new approvals", n.Case.ID(), Subject(*n.Case), why)
 }

@@ -1,7 +1,6 @@
 package newstext
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -35,35 +34,6 @@ func (v Voice) Text(n news.News) remedy.Remedy {
 
 func withNext(text string, next remedy.Remedy) remedy.Remedy {
 	return remedy.Stepf("%s%v", text, next.After("; ").OnlyIf(!next.IsZero()))
-}
-
-// WhatHappened is Text without the next step.
-func (v Voice) WhatHappened(n news.News) string {
-	switch {
-	case !v.knowsOnlyDisks():
-	case n.Kind == news.NewsCharter:
-		return fmt.Sprintf("rule set %d is in force: %s", n.Charter.Number, strings.Join(v.changes(n.Before, n.Charter), ", "))
-	case n.Kind == news.NewsRequest && !wasEnacted(n):
-		return v.Asked(*n.Case, n.Charter)
-	case n.Kind == news.NewsVoid:
-		return voided(n, "the store no longer accepts it")
-	}
-	return WhatHappened(n)
-}
-
-// Asked says who asks for what, and how far that has come.
-func (v Voice) Asked(k requests.Case, ch ledger.Charter) string {
-	if !v.knowsOnlyDisks() || isOutdated(k, ch) {
-		return Asked(k, ch)
-	}
-	return fmt.Sprintf("%s asks to %s; request %.8s is %s", Asker(k, ch), v.wish(k, ch), k.ID(), stateOf(k))
-}
-
-func stateOf(k requests.Case) string {
-	if k.State == ledger.StateCertified {
-		return "carried out"
-	}
-	return string(k.State)
 }
 
 // WaitsFor says who must do what before an open request passes, and when.

@@ -40,8 +40,8 @@ func (k Kind) endsByAnswer() bool {
 // concern that gets worse has not ended.
 func (c Concern) Condition() notify.Condition {
 	return notify.Condition{
-		Key: string(c.Kind) + " " + c.Key, Text: c.String(), Urgent: c.Severity == Critical, Once: c.Severity == Note, Wait: c.Wait,
-		Occasion: c.Occasion,
+		Key: string(c.Kind) + " " + c.Key, Text: c.String(), Subject: c.Subject, Urgent: c.Severity == Critical, Once: c.Severity == Note,
+		Wait: c.Wait, Occasion: c.Occasion,
 	}
 }
 
@@ -65,6 +65,9 @@ func noticeOf(due notify.Notice, standing []Concern) Notice {
 		n.Severity = Critical
 	}
 	_, n.Key, _ = strings.Cut(due.Key, " ")
-	n.Subject, _, _ = strings.Cut(due.Text, nextSeparator)
+	n.Subject = due.Subject
+	if n.Subject == "" { // an earlier release has recorded only the whole text
+		n.Subject, _, _ = strings.Cut(due.Text, nextSeparator)
+	}
 	return n
 }

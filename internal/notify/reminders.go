@@ -16,11 +16,12 @@ const (
 
 // Condition is a fault that lasts, such as a full disk.
 type Condition struct {
-	Key    string // the same for as long as the fault is
-	Urgent bool
-	Text   string
-	Once   bool          // it gets no reminder, and its end is not sent
-	Wait   time.Duration // how long it must stand before it is first sent
+	Key     string // the same for as long as the fault is
+	Urgent  bool
+	Text    string
+	Subject string        // the part of Text that is sent again when the fault has ended
+	Once    bool          // it gets no reminder, and its end is not sent
+	Wait    time.Duration // how long it must stand before it is first sent
 
 	// Occasion names one occurrence of a fault that comes in separate events, such as a failed run. Each new
 	// occasion is sent at once, and so is the fault's end. The same occasion gets no reminder.
@@ -40,6 +41,7 @@ type Reminders map[string]reminder
 
 type reminder struct {
 	Text     string    `json:"text"`
+	Subject  string    `json:"subject,omitempty"` // missing in the records of release 1.6 and before
 	Occasion string    `json:"occasion,omitempty"`
 	Urgent   bool      `json:"urgent,omitempty"`
 	Once     bool      `json:"once,omitempty"`
@@ -66,7 +68,7 @@ func (r Reminders) Due(standing []Condition, judged func(key string) bool, now t
 	}
 	for _, key := range slices.Sorted(maps.Keys(r)) {
 		if told := r[key]; r.observe(key, stands[key], judged(key), now) {
-			due = append(due, Notice{Condition: Condition{Key: key, Urgent: told.Urgent, Text: told.Text}, Over: true, Since: told.Since})
+			due = append(due, Notice{Condition: Condition{Key: key, Urgent: told.Urgent, Text: told.Text, Subject: told.Subject}, Over: true, Since: told.Since})
 		}
 	}
 	return due
@@ -134,7 +136,7 @@ func (r Reminders) SentAt(key string) time.Time { return r[key].Sent }
 func (r Reminders) Sent(n Notice, now time.Time) {
 	before := r[n.Key]
 	r[n.Key] = reminder{
-		Text: n.Text, Occasion: n.Occasion, Urgent: n.Urgent, Once: n.Once, Since: n.Since, Sent: now, Over: n.Over,
+		Text: n.Text, Subject: n.Subject, Occasion: n.Occasion, Urgent: n.Urgent, Once: n.Once, Since: n.Since, Sent: now, Over: n.Over,
 		Unsteady: before.Over || before.Unsteady && !n.Reminder,
 	}
 }

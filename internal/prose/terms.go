@@ -10,11 +10,3 @@ func (c Terms) Of(network, disks string) string {
 	}
 	return c(network, disks)
 }
-
-// TermsError is a failure with two wordings. Its text is that of a network.
-type TermsError struct{ Network, Disks string }
-
-func (e TermsError) Error() string { return e.Network }
-
-// ForDisks returns the other wording.
-func (e TermsError) ForDisks() string { return e.Disks }

@@ -38,7 +38,18 @@ type PeerError struct {
 	Operator string // its operator's name, for messages; may be empty
 }
 
-func (e *PeerError) Error() string { return fmt.Sprintf("ask %s to %s: %v", e.Peer, e.Verb, e.Err) }
+func (e *PeerError) Error() string {
+	return fmt.Sprintf("ask %s to %s: %v", e.Name(), e.Verb, e.Err)
+}
+
+// Name returns the beginning of the peer's key, and its operator if that is known.
+func (e *PeerError) Name() string {
+	if e.Operator == "" {
+		return e.Peer.Short()
+	}
+	return e.Peer.Short() + " of " + e.Operator
+}
+
 func (e *PeerError) Unwrap() error { return e.Err }
 
 // fault says which of the first three errors it is that a stream has ended with.

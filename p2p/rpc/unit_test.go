@@ -110,7 +110,7 @@ func TestFault(t *testing.T) {
 		t.Error("nothing is a fault")
 	}
 	e := &PeerError{Peer: ident.NewPrivateKey([32]byte{1}).Public(), Verb: "put", Err: ErrTimeout}
-	if !errors.Is(e, ErrTimeout) || !strings.Contains(e.Error(), e.Peer.String()) {
+	if !errors.Is(e, ErrTimeout) || !strings.Contains(e.Error(), e.Peer.Short()) {
 		t.Error(e)
 	}
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // ErrNoVolume says that no given folder holds anything of a node.
-var ErrNoVolume = error(prose.TermsError{Network: "no volume of a node was found", Disks: "no backups were found there"})
+var ErrNoVolume = errors.New("no backups were found there")
 
 const (
 	// searchDepth is how many folders below a given one a volume may be.

@@ -2,6 +2,7 @@ package disks
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -9,13 +10,12 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/prose"
 	"holdfast/store/disk"
 	"holdfast/vault/object"
 )
 
 // ErrNoDescriptor says that no file of a segment has a readable header, and the ledger does not describe it.
-var ErrNoDescriptor = error(prose.TermsError{Network: "no shard of the segment is readable", Disks: "no piece of it is readable"})
+var ErrNoDescriptor = errors.New("no piece of it is readable")
 
 // Shelf is one vault's shards on all volumes. It is safe for concurrent use.
 type Shelf struct {
@@ -74,7 +74,7 @@ func (sh *Shelf) segment(cid ident.CID) (*segment, error) {
 		if stop := sh.stopped(); stop != nil {
 			return nil, stop
 		}
-		return nil, fmt.Errorf("segment %.8s: %w: %w", cid.Hex(), object.ErrLost, err)
+		return nil, &object.ShortageError{Verdict: object.ErrLost, Where: fmt.Sprintf("segment %.8s", cid.Hex()), Causes: []error{err}}
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()

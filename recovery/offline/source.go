@@ -69,9 +69,8 @@ func (s *Source) Chunks(ctx context.Context, rows []byte, f func(i int, plain []
 // errLost has one short text for all the ways in which a chunk fails: it is printed for every file.
 type errLost struct{}
 
-func (errLost) Error() string    { return "these disks have too few readable shards of it" }
-func (errLost) ForDisks() string { return "these disks have too few readable pieces of it" }
-func (errLost) Unwrap() error    { return object.ErrLost }
+func (errLost) Error() string { return "these disks have too few readable pieces of it" }
+func (errLost) Unwrap() error { return object.ErrLost }
 
 func isLost(err error) bool {
 	return slices.ContainsFunc([]error{object.ErrLost, object.ErrOutOfReach, object.ErrUnreadable, object.ErrUnknownChunk},

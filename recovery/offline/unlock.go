@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/prose"
 	"holdfast/seal"
 	"holdfast/vault/guardian"
 	"holdfast/vault/replica/lookup"
@@ -19,10 +18,7 @@ var (
 	// ErrNoVault says that the disks have nothing of the vault that was named, or of any.
 	ErrNoVault = errors.New("these disks hold nothing of the vault")
 	// ErrNoCharter says that there are shards, but no copy of the charter, from which the keys follow.
-	ErrNoCharter = error(prose.TermsError{
-		Network: "no readable copy of the vault's rules is on these disks, and nothing can be decrypted without it",
-		Disks:   "no readable copy of the vault's rules is on these disks, and nothing can be decrypted without it",
-	})
+	ErrNoCharter = errors.New("no readable copy of the vault's rules is on these disks, and nothing can be decrypted without it")
 )
 
 // unlocked is a vault and what its keys follow from.

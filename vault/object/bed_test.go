@@ -264,8 +264,8 @@ func noise(n int, seed uint64) []byte {
 	return p
 }
 
-// prose makes bytes that compress.
-func prose(n int, seed uint64) []byte {
+// compressible makes bytes that compress.
+func compressible(n int, seed uint64) []byte {
 	r := rand.New(rand.NewPCG(seed, 1))
 	words := bytes.Fields([]byte("the quick brown fox jumps over a lazy dog while seven wizards mix some potions for their queen"))
 	p := make([]byte, 0, n+16)

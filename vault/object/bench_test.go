@@ -43,14 +43,14 @@ func BenchmarkPut(b *testing.B) {
 		c.Holder = func(ident.PublicKey) shardrpc.Holder { return discard{} }
 	}
 	b.Run("random/discard", func(b *testing.B) { benchPut(b, noise, toNowhere) })
-	b.Run("text/discard", func(b *testing.B) { benchPut(b, prose, toNowhere) })
+	b.Run("text/discard", func(b *testing.B) { benchPut(b, compressible, toNowhere) })
 	b.Run("random/memory", func(b *testing.B) { benchPut(b, noise, func(*WriterConfig) {}) })
 }
 
 func BenchmarkPutSmallFiles(b *testing.B) {
 	const files, size = 5000, 20_000
 	bed := newBed(b, erasure.Code{K: 4, N: 8}, 0)
-	p := prose(files*size, 1)
+	p := compressible(files*size, 1)
 	b.SetBytes(files * size)
 	for b.Loop() {
 		w := bed.writer(func(c *WriterConfig) {
@@ -89,14 +89,14 @@ func benchGet(b *testing.B, data []byte, broken ...int) {
 func BenchmarkGet(b *testing.B) {
 	const size = 128 << 20
 	b.Run("random", func(b *testing.B) { benchGet(b, noise(size, 1)) })
-	b.Run("text", func(b *testing.B) { benchGet(b, prose(size, 1)) })
+	b.Run("text", func(b *testing.B) { benchGet(b, compressible(size, 1)) })
 	b.Run("random/4 dead", func(b *testing.B) { benchGet(b, noise(size, 1), 0, 1, 2, 3) })
 }
 
 func BenchmarkGetSmallFiles(b *testing.B) {
 	const files, size = 5000, 20_000
 	bed := newBed(b, erasure.Code{K: 4, N: 8}, 0)
-	p := prose(files*size, 1)
+	p := compressible(files*size, 1)
 	w := bed.writer()
 	contents := make([]Content, files)
 	for i := range contents {

@@ -63,7 +63,7 @@ func (r *Reader) read(ctx context.Context, w wanted, dst []byte) ([]byte, error)
 	if err := r.unlisted(); errors.Is(err, ErrOutOfReach) {
 		reasons = append(reasons, err)
 	}
-	return nil, fmt.Errorf("read chunk %v: %w: %w", w.id, ErrUnreadable, lostOnlyIfAll(reasons...))
+	return nil, &ShortageError{Verdict: ErrUnreadable, Where: fmt.Sprint("chunk ", w.id), Causes: []error{lostOnlyIfAll(reasons...)}}
 }
 
 func (r *Reader) unlisted() error {
@@ -78,7 +78,9 @@ func (r *Reader) unlisted() error {
 func lostOnlyIfAll(reasons ...error) error {
 	all := errors.Join(reasons...)
 	if errors.Is(all, ErrLost) && errors.Is(all, ErrOutOfReach) {
-		return fmt.Errorf("%w: %s", ErrOutOfReach, all.Error())
+		var s summary
+		s.add(all)
+		return errors.Join(ErrOutOfReach, errors.New(s.causes()))
 	}
 	return all
 }

@@ -3,7 +3,6 @@ package object
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -307,7 +306,7 @@ func (w *Writer) strike(segments []CommitSegment, receipts map[ident.PublicKey]i
 			}
 		}
 		if left := s.covered(receipts); left < w.cfg.Enough {
-			return fmt.Errorf("%w: %d receipts for segment %v: %w", ErrTooFewHolders, left, s.CID, errors.Join(reasons...))
+			return &ShortageError{Verdict: ErrTooFewHolders, Where: fmt.Sprintf("%d receipts for segment %v", left, s.CID), Causes: reasons}
 		}
 	}
 	return nil

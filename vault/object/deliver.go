@@ -165,7 +165,8 @@ func tooFew(n, enough int, reasons []error) error {
 	if 2*full > len(reasons) {
 		err = ErrFull
 	}
-	return fmt.Errorf("%w: at most %d of %d can be placed, %d are needed: %w", err, n-len(reasons), n, enough, errors.Join(reasons...))
+	where := fmt.Sprintf("at most %d of %d shards can be placed, and %d are needed", n-len(reasons), n, enough)
+	return &ShortageError{Verdict: err, Where: where, Causes: reasons}
 }
 
 // row has a row built by its holder, or else sends it.

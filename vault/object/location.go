@@ -131,11 +131,11 @@ func (s *shortage) verdict() error {
 	return ErrOutOfReach
 }
 
-func (s *shortage) Error() string {
-	return fmt.Sprintf("segment %v: %v: %v", s.t.segment, s.verdict(), errors.Join(s.reasons...))
-}
+func (s *shortage) Error() string { return s.Unwrap().Error() }
 
-func (s *shortage) Unwrap() []error { return append([]error{s.verdict()}, s.reasons...) }
+func (s *shortage) Unwrap() error {
+	return &ShortageError{Verdict: s.verdict(), Where: fmt.Sprint("segment ", s.t.segment), Causes: s.reasons}
+}
 
 // with returns the shortage with one more reason: why one more row cannot be had. Other errors
 // stay as they are. The shortage itself stays as well: others may be reading it, as the cause for

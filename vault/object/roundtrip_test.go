@@ -25,7 +25,7 @@ func TestRoundTripOfAllSizes(t *testing.T) {
 		0, 1, 2, 63, 4096, chunker.MinSize - 1, chunker.MinSize, chunker.MinSize + 1,
 		chunker.MaxSize - 1, chunker.MaxSize, chunker.MaxSize + 1, 9<<20 + 3,
 	} {
-		data = append(data, noise(n, uint64(i)), prose(n, uint64(i)))
+		data = append(data, noise(n, uint64(i)), compressible(n, uint64(i)))
 	}
 	data = append(data, noise(34<<20, 99), make([]byte, 9<<20))
 	var contents []Content
@@ -116,7 +116,7 @@ func TestManySmallFilesAtOnce(t *testing.T) {
 // small is a small file; one in ten is equal to another.
 func small(i int) []byte {
 	i -= i % 10 / 9
-	return prose(1000+i*7%20_000, uint64(i))
+	return compressible(1000+i*7%20_000, uint64(i))
 }
 
 // each runs f for 0..n-1 in some goroutines.
@@ -219,7 +219,7 @@ func TestTrees(t *testing.T) {
 	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
 	w := b.writer()
 	var ids []seal.ChunkID
-	objects := [][]byte{{1}, prose(100_000, 1), noise(seal.MaxChunk, 2)}
+	objects := [][]byte{{1}, compressible(100_000, 1), noise(seal.MaxChunk, 2)}
 	for i := range 40 {
 		objects = append(objects, noise(300_000+i, uint64(i)+10)) // more than part A takes
 	}

@@ -76,7 +76,6 @@ type Trashed struct{ Snapshots []catalog.Snapshot }
 // SourceFailed says in a sentence that one source was not restored, and that the others go on.
 type SourceFailed struct {
 	Text string
-	Err  error // that the text quotes; may be nil
 }
 
 // Conflict names a path on which a snapshot and a newer source disagree.

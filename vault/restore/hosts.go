@@ -43,15 +43,7 @@ func (r *Run) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	if !o.DryRun { // its early passes have put nothing in place
 		hosts = early
 	}
-	warn := func(format string, args ...any) {
-		failed := SourceFailed{Text: fmt.Sprintf(format, args...)}
-		for _, arg := range args {
-			if err, ok := arg.(error); ok {
-				failed.Err = err
-			}
-		}
-		r.tell(failed)
-	}
+	warn := func(format string, args ...any) { r.tell(SourceFailed{Text: fmt.Sprintf(format, args...)}) }
 	err = hosts.Restore(ctx, o, warn, func(snap catalog.Snapshot, o restorer.Options) error {
 		r.tell(Begun{snap, o.Target})
 		return r.full(ctx, snap, "/", r.BesideNewer(ctx, hosts, snap, o))

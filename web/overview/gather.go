@@ -15,7 +15,6 @@ import (
 	"holdfast/recovery/settings"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/failure"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/oldvault"
@@ -123,7 +122,7 @@ func (g *gathering) addConcerns(found health.Facts) {
 	for _, p := range health.Parts() {
 		if err := found.Unchecked[p]; err != nil {
 			g.Unseen = append(g.Unseen, p)
-			g.warnAs(messages.WarnUnchecked, g.choose(failure.Reword(err.Error(), err), failure.RewordForDisks(err.Error(), err)))
+			g.warnAs(messages.WarnUnchecked, err.Error())
 		}
 	}
 }

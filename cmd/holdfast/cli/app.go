@@ -41,8 +41,6 @@ type App struct {
 	Verbose int    // how often -v was given
 	NoScan  bool   // a backup does not measure its sources first
 
-	Everyday bool // the command's error is worded by failure.Text; JSON has the original
-
 	Grace func() (time.Duration, error) // see PromptOptions; nil waits for every node
 
 	// UnmountedBy returns the job that keeps a disk of a vault's store unmounted now. It may be nil.

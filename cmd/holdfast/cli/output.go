@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/visible"
 	"holdfast/p2p/denial"
 	"holdfast/vault/failure"
+	"holdfast/vault/object"
 )
 
 // Printf writes a result, unless a job was to be silent. Nothing but results goes to standard
@@ -109,13 +110,7 @@ func (a *App) WarnAs(kind messages.WarningKind, format string, args ...any) {
 			args[i] = a.Diagnosis().InFolders(err)
 		}
 	}
-	text := a.Sprintf(format, args...)
-	for _, arg := range args {
-		if err, ok := arg.(error); ok {
-			text = a.reword(text, err)
-		}
-	}
-	a.Tell("warning: " + failure.Shorten(prose.OneLine(text), 400))
+	a.Tell("warning: " + failure.Shorten(prose.OneLine(a.Sprintf(format, args...)), 400))
 }
 
 // Sprintf words a line that is about to be printed. Each command, remedy and plan among the arguments gains the flags
@@ -174,10 +169,10 @@ func (a *App) Fail(err error) int {
 		a.Tell("next: " + prose.OneLine(hint))
 		return e.Exit.Code
 	}
-	if a.Everyday || a.HidesNetwork() {
-		e.Message = a.reword(e.Message, err)
-	}
 	a.Tell("error: " + failure.Shorten(prose.OneLine(e.Message), errorRoom(e.Exit, err)))
+	if short, ok := errors.AsType[*object.ShortageError](err); ok && a.Verbose > 0 {
+		a.Tell("details: " + failure.Shorten(prose.OneLine(short.Details()), 2000))
+	}
 	a.Tell("hint: " + prose.OneLine(hint))
 	return e.Exit.Code
 }

@@ -9,7 +9,6 @@ import (
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/vault/failure"
 )
 
 // This file holds the one rule for the words of a person who has no network: without --verbose or --json, a command
@@ -62,14 +61,6 @@ func (a *App) sessionWarnings() (choose prose.Terms, warn func(string)) {
 			a.Warn("%s", text)
 		}
 	}
-}
-
-// reword words the errors that a message quotes for a person.
-func (a *App) reword(message string, err error) string {
-	if a.HidesNetwork() {
-		return failure.RewordForDisks(message, err)
-	}
-	return failure.Reword(message, err)
 }
 
 // hintForDisks returns the hint of an error. The owner of a store is sent to his disks, where others wait for nodes.

@@ -25,10 +25,10 @@ import (
 	"holdfast/vault/object"
 )
 
-// shown returns what an everyday command prints of an error.
+// shown returns what a command prints of an error.
 func shown(err error) string {
 	var errs bytes.Buffer
-	(&cli.App{Out: &errs, Err: &errs, Everyday: true}).Fail(err)
+	(&cli.App{Out: &errs, Err: &errs}).Fail(err)
 	return errs.String()
 }
 
@@ -59,9 +59,13 @@ func TestLostDataKeepsEveryCause(t *testing.T) {
 		fmt.Errorf("shard 1: %w", refusedWith(shardrpc.ErrNotFound)),
 		fmt.Errorf("shard 2: %w", fromNode(p2p.ErrUnreachable)),
 		fmt.Errorf("open the cache: %w", errors.New("a new cause")))
-	lost := fmt.Errorf("read chunk 1: %w: %w", object.ErrUnreadable, fmt.Errorf("segment 2: %w: %w", object.ErrLost, causes))
+	segment := &object.ShortageError{Verdict: object.ErrLost, Where: "segment 2", Causes: []error{causes}}
+	lost := &object.ShortageError{Verdict: object.ErrUnreadable, Where: "chunk 1", Causes: []error{segment}}
 	wantAll(t, shown(fmt.Errorf("restore club members: %w", lost)), "restore club members: "+object.ErrLost.Error(),
-		"sent corrupt data", "does not have the data", "does not answer", "open the cache: a new cause")
+		"a piece is damaged", "a piece is missing", "out of reach", "open the cache: a new cause")
+	var verbose bytes.Buffer
+	(&cli.App{Err: &verbose, Verbose: 1}).Fail(lost)
+	wantAll(t, verbose.String(), "details: chunk 1", "segment 2", "shard 0", "shard 1")
 	var warning bytes.Buffer
 	(&cli.App{Err: &warning}).Warn("a.txt: %v", lost)
 	if text := shown(lost) + warning.String(); plain.Find(text) != "" {

@@ -105,7 +105,7 @@ func chooseRequest(ctx context.Context, a *cli.App, verb string, f access.PlaceF
 		defer v.Close()
 		cases, err := waitingFor(ctx, v, verb, key.Approval.Public())
 		for _, k := range cases {
-			all = append(all, access.Choice{Vault: v.Charter().ID(), ID: k.ID(), Text: prose.Mark(name != "", name+": ") + newstext.Asked(k, v.Charter())})
+			all = append(all, access.Choice{Vault: v.Charter().ID(), ID: k.ID(), Text: prose.Mark(name != "", name+": ") + newstext.Voice{}.Asked(k, v.Charter())})
 		}
 		return err
 	})

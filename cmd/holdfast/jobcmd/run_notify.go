@@ -62,17 +62,17 @@ func (r jobRun) Describe(failed error) string {
 // failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
 // The owner of a store reads of its disks.
 func failureText(failed error, isStore bool) remedy.Remedy {
-	e, reword := exit.Explain(failed), failure.Reword
+	e := exit.Explain(failed)
 	subject, unreached := subjectOf(e.Exit), "the vault's operators cannot be reached"
 	if isStore {
-		reword, unreached = failure.RewordForDisks, "the store cannot be reached"
+		unreached = "the store cannot be reached"
 	}
 	namesCause := errors.As(failed, new(diagnosis.FolderError)) || denial.In(failed)
 	lacksDisks := isStore && e.Exit == exit.Network && !namesCause
 	if lacksDisks {
 		subject, e.Hint = "too few disks can take a backup now", remedy.Planf("see what they need with %v", remedy.Command{"status"})
 	}
-	text := failure.Shorten(prose.Gist(reword(e.Message, failed)), 2000)
+	text := failure.Shorten(prose.Gist(e.Message), 2000)
 	switch {
 	case errors.As(failed, new(diagnosis.FolderError)): // it names the cause
 	case errors.Is(failed, poll.ErrNetwork) && errors.Is(failed, p2p.ErrUnreachable) && !denial.In(failed): // the run's log has the addresses that were tried

@@ -63,7 +63,7 @@ func examineStore(ctx context.Context, a *cli.App, l seats.Layout) error {
 // isByDesign reports whether a warning is about what every store does: its seats share the capacity of their disks, and
 // listen on loopback until the first invitation.
 func isByDesign(l seats.Layout, f node.Finding) bool {
-	sharesDisk := f.Check == "disk" && strings.Contains(f.Text, "capacity")
+	sharesDisk := f.Check == "disk" && slices.Equal(f.Remedy.Command, node.HintOversized().Command)
 	isOnLoopback := f.Check == "ports" && l.Listen == ""
 	return f.Result == node.Dubious && (sharesDisk || isOnLoopback)
 }

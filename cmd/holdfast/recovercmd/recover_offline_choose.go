@@ -2,12 +2,12 @@ package recovercmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
-	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/recovery/offline"
 	"holdfast/vault/catalog"
@@ -29,8 +29,8 @@ func (d *deadDisks) errNewer(s offline.Signs) error {
 	if d.offsite != nil {
 		signs, next = "this copy shows signs of a newer snapshot, or of an interrupted backup", "; try another copy, or choose from --list with --snapshot"
 	}
-	counts := fmt.Sprintf(" (unreadable entries: %d, unreadable segments: %d, snapshots passed over: %d)", s.Entries, s.Segments, s.Snapshots)
-	return prose.TermsError{Network: signs + counts + next, Disks: signs + next}
+	counts := fmt.Sprintf(" (unreadable entries: %d, unreadable blocks: %d, snapshots passed over: %d)", s.Entries, s.Segments, s.Snapshots)
+	return errors.New(signs + counts + next)
 }
 
 // named finds the snapshot of SNAP[:PATH].

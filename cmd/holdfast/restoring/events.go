@@ -10,7 +10,6 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/snapshot"
 	"holdfast/vault/catalog"
-	"holdfast/vault/failure"
 	"holdfast/vault/restore"
 )
 
@@ -39,7 +38,7 @@ func (r *Restoring) tell(e restore.Event) {
 	case restore.Trashed:
 		r.tellTrashed(e.Snapshots)
 	case restore.SourceFailed:
-		r.Warn("%s", r.Terms(e.Text, failure.RewordForDisks(e.Text, e.Err)))
+		r.Warn("%s", e.Text)
 	case restore.Conflict:
 		r.Warn("check %s of snapshot %.8s: %v", cli.FileName(e.Path), e.Snapshot.ID(), e.Why)
 	case restore.Uncompared:

@@ -24,6 +24,8 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
+	"holdfast/p2p/poll"
+	"holdfast/vault/object"
 )
 
 // TestHintsNameRealCommands reads every text of the program but its help. A command that one names must
@@ -264,7 +266,12 @@ func TestUsersTextIsNeverRewritten(t *testing.T) {
 	var said bytes.Buffer
 	a := &cli.App{Out: &said, Err: &said}
 	a.Hints = &cli.HintFlags{Running: newRoot(a), Reach: cli.VaultReach{Name: "shop"}}
-	for _, name := range []string{"old holdfast status reports", "holdfast snapshots", "holdfast release undo 1", "{command}", "100%v"} {
+	a.SetOwnStore(true)
+	names := []string{
+		"old holdfast status reports", "holdfast snapshots", "holdfast release undo 1", "{command}", "100%v", "device x",
+		poll.ErrNoQuorum.Error(), object.ErrLost.Error(),
+	}
+	for _, name := range names {
 		step := remedy.Stepf("look into %s with %v", name, remedy.Command{"ls", "latest"})
 		said.Reset()
 		a.Warn("cannot read %s; %v", name, step)
@@ -273,6 +280,15 @@ func TestUsersTextIsNeverRewritten(t *testing.T) {
 		a.Fail(exit.WithRemedy(errors.New(name), exit.Failed, step))
 		want := "look into " + name + " with holdfast ls latest --vault shop\n"
 		if strings.Count(said.String(), name) != 8 || strings.Count(said.String(), want) != 4 {
+			t.Errorf("%s became:\n%s", name, &said)
+		}
+
+		// The name stands beside an error with the same text.
+		said.Reset()
+		failed := fmt.Errorf("read %s: %w", name, &object.ShortageError{Verdict: object.ErrLost, Causes: []error{errors.New("no piece")}})
+		a.Warn("%v", failed)
+		a.Fail(failed)
+		if want := "read " + name + ": " + object.ErrLost.Error() + ": no piece\n"; strings.Count(said.String(), want) != 2 {
 			t.Errorf("%s became:\n%s", name, &said)
 		}
 	}

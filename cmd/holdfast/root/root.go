@@ -53,7 +53,6 @@ func Execute(ctx context.Context, args []string, a *cli.App) int {
 	ran, err := root.ExecuteContextC(ctx)
 	a.NoteKitFiles()
 	unattended.FollowStored(ctx, a)
-	a.Everyday = isEveryday(ran)
 	if err == nil {
 		err = a.NoHelp
 	}

@@ -43,7 +43,7 @@ func (s *session) showRulesBriefly() {
 	s.say("%s", s.timesText())
 	s.showTimeRows()
 	if past := s.longPast(); past.On() {
-		s.say("The vault also keeps %s. Deleted or changed files take space for that long.", backupsOf(past))
+		s.say("The vault also keeps %s. Deleted or changed files take space for that long.", past.Keeping("backup"))
 	}
 	if len(s.plan.People) == 0 {
 		s.say("Moving most of the store into a network needs guardians: people you trust.")

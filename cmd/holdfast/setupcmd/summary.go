@@ -112,7 +112,7 @@ func (s *session) longPastItem() summaryItem {
 		if !s.longPast().On() {
 			return "No monthly or yearly backups are kept for the long term.", nil
 		}
-		return "The vault keeps " + backupsOf(s.longPast()) + ". Deleted or changed files take space for that long.", nil
+		return "The vault keeps " + s.longPast().Keeping("backup") + ". Deleted or changed files take space for that long.", nil
 	}}
 }
 

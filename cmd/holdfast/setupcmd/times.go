@@ -201,11 +201,6 @@ func (s *session) showTimeRows() {
 	}
 }
 
-// backupsOf says what a long past keeps, to an owner of backups.
-func backupsOf(past longpast.Rule) string {
-	return strings.Replace(past.String(), "state", "backup", 1)
-}
-
 // askTimes is the last question where there is no summary: yes creates the vault.
 func (s *session) askTimes(ctx context.Context) error {
 	for {

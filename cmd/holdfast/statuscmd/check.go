@@ -79,11 +79,11 @@ func CheckCommand(a *cli.App) *cobra.Command {
 }
 
 var (
-	errBadShards = diagnosis.NodesError{Network: "some shards are missing or wrong; everything can still be read", Disks: "some spare data is missing or damaged; everything can still be read"}
-	errDoubtful  = diagnosis.NodesError{Network: "some shards are missing or wrong; whether everything can be read is in doubt", Disks: "some pieces are missing or damaged; whether everything can be read is in doubt"}
-	errReach     = diagnosis.NodesError{Network: "some segments cannot be rebuilt from the nodes that answer now", Disks: "some data cannot be read from the disks now"}
+	errBadShards = diagnosis.NodesError("some spare data is missing or damaged; everything can still be read")
+	errDoubtful  = diagnosis.NodesError("some pieces are missing or damaged; whether everything can be read is in doubt")
+	errReach     = diagnosis.NodesError("some data cannot be read now")
 	errLostItems = errors.New("some data is lost; the items are listed above")
-	errGoneItems = diagnosis.NodesError{Network: "the nodes have lost some data; the items are listed above", Disks: "the disks have lost some data; the items are listed above"}
+	errGoneItems = diagnosis.NodesError("some stored data is gone; the items are listed above")
 	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )

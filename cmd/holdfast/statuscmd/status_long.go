@@ -110,7 +110,7 @@ func printSilent(a *cli.App, standing poll.Standing) {
 func (v statusView) longLine(c concern.Concern) remedy.Remedy {
 	if k, ok := v.request(c); ok {
 		why := prose.Mark(k.Why != "", " ("+k.Why+")")
-		return remedy.Stepf("ATTENTION: %s%s; %v", newstext.Asked(k, v.Charter), why, newstext.WhoMayVeto(k, v.Charter))
+		return remedy.Stepf("ATTENTION: %s%s; %v", newstext.Voice{}.Asked(k, v.Charter), why, newstext.WhoMayVeto(k, v.Charter))
 	}
 	if isEvent(c) || slices.Contains(health.VerdictKinds(), c.Kind) {
 		return remedy.Remedy{}

@@ -41,17 +41,20 @@ func (r Rule) Check() error {
 	return nil
 }
 
-func (r Rule) String() string {
+func (r Rule) String() string { return r.Keeping("state") }
+
+// Keeping says what the rule keeps, with a noun such as "backup" for that.
+func (r Rule) Keeping(noun string) string {
 	months, years := prose.Plural(r.Monthly, "month"), prose.Plural(r.Yearly, "year")
 	switch {
 	case !r.On():
 		return "off"
 	case r.Yearly == 0:
-		return "one state a month for " + months
+		return "one " + noun + " a month for " + months
 	case r.Monthly == 0:
-		return "one state a year for " + years
+		return "one " + noun + " a year for " + years
 	}
-	return "one state a month for " + months + ", and one a year for " + years
+	return "one " + noun + " a month for " + months + ", and one a year for " + years
 }
 
 // Month returns the start of a time's month. All machines of a vault must agree on it, so it is in UTC.
