@@ -211,14 +211,11 @@ func (p *plan) putBack(ctx context.Context) (failed error) {
 
 func (p *plan) sayWhyItStays(s source, why error) {
 	restored, old := cli.FileName(s.restored), cli.FileName(s.old)
-	switch {
-	case !p.HidesNetwork():
-		p.Say("%s stays below the target: %v", restored, why)
-	case errors.Is(why, putback.ErrOccupied):
+	if errors.Is(why, putback.ErrOccupied) {
 		p.Say("the files are in %s; they were not moved to %s, because it already has files", restored, old)
-	default:
-		p.Say("the files are in %s; they were not moved to %s: %v", restored, old, why)
+		return
 	}
+	p.Say("the files are in %s; they were not moved to %s: %v", restored, old, why)
 }
 
 var errHidden = errors.New("a hidden path can admit logins or start programs, so put it back only if you know its content")

@@ -260,7 +260,7 @@ func TestFiveShopsAnswerFewQuestions(t *testing.T) {
 		for _, args := range [][]string{{"recover", "--phrase-file", kit, "--target", m.Path("restored")}, {"vault", "move"}, setup} {
 			questions, text := m.agreeing(t, args...)
 			ofRecovered = append(ofRecovered, questions...)
-			left := regexp.MustCompile(`(\S+) stays below the target: it belongs to the system`).FindStringSubmatch(text)
+			left := regexp.MustCompile(`the files are in (\S+); they were not moved to \S+: it belongs to the system`).FindStringSubmatch(text)
 			if left != nil { // the temporary folder is in a place such as /dev/shm
 				m.Must(os.Rename(left[1], m.files))
 			}

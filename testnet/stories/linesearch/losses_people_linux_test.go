@@ -25,7 +25,7 @@ const mostTries = 8
 
 var (
 	stepLine     = regexp.MustCompile(`(?m)^  holdfast (.*)$`)
-	leftInTarget = regexp.MustCompile(`(\S+) stays below the target`)
+	leftInTarget = regexp.MustCompile(`the files are in (\S+); they were not moved`)
 	moveHint     = regexp.MustCompile(`(?m)holdfast (vault move.*)$`)
 	acceptsHint  = regexp.MustCompile(`(--[a-z-]+) accepts less protection`)
 	shownKit     = regexp.MustCompile(`(?s)Print the kit.*?(/\S+kit\.txt)`)
