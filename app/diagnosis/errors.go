@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/vault/charters"
+	"holdfast/vault/failure"
 	"holdfast/vault/replica"
 )
 
@@ -47,25 +48,9 @@ func (e stoppedError) Error() string {
 
 func (e stoppedError) Unwrap() error { return e.cause }
 
-// WorkError says what a failure means for the command's own work. Those words stay when a store's cause takes the place
-// of the rest. Err may be nil.
-type WorkError struct {
-	Work string
-	Err  error
-}
-
-func (e WorkError) Error() string {
-	if e.Err == nil {
-		return e.Work
-	}
-	return e.Work + ": " + e.Err.Error()
-}
-
-func (e WorkError) Unwrap() error { return e.Err }
-
 // explainedBy returns an error that has the words of a cause, after those about the command's own work.
 func explainedBy(cause string, err error) FolderError {
-	if own, isWorded := errors.AsType[WorkError](err); isWorded {
+	if own, isWorded := errors.AsType[failure.WorkError](err); isWorded {
 		return FolderError{own.Work + ": " + cause, err}
 	}
 	if errors.Is(err, charters.ErrUnfinished) {

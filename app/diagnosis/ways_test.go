@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
+	"holdfast/vault/failure"
 )
 
 func TestWaitsAreWrittenExactly(t *testing.T) {
@@ -25,8 +26,8 @@ func TestACauseKeepsOnlyTheWordsOfTheWork(t *testing.T) {
 	unheard := fmt.Errorf("ask 4 members: %w", poll.ErrNoQuorum)
 	for want, err := range map[string]error{
 		cause: unheard,
-		"only the folder nodes was copied: " + cause: WorkError{Work: "only the folder nodes was copied", Err: unheard},
-		"some files stay: " + cause:                  fmt.Errorf("restore: %w", WorkError{Work: "some files stay"}),
+		"only the folder nodes was copied: " + cause: failure.WorkError{Work: "only the folder nodes was copied", Err: unheard},
+		"some files stay: " + cause:                  fmt.Errorf("restore: %w", failure.WorkError{Work: "some files stay"}),
 	} {
 		if got := explainedBy(cause, err); got.Error() != want || !errors.Is(got, err) {
 			t.Errorf("%q becomes %q; want %q", err, got, want)

@@ -19,7 +19,7 @@ const grantLife = 7 * 24 * time.Hour
 func (d Drill) connectAsGuardians(ctx context.Context, w *workspace, o local.Options) (*replica.Replica, error) {
 	kit, err := d.Guardians.Kit(ctx)
 	if resultOf(err) == ledger.DrillError {
-		err = failure{ledger.DrillShares, err}
+		err = resultError{ledger.DrillShares, err}
 	}
 	if err != nil {
 		return nil, err

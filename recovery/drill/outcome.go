@@ -88,19 +88,19 @@ func (o *Outcome) unread() error {
 	if o.Failed == 0 {
 		return nil
 	}
-	return failure{ledger.DrillData, fmt.Errorf("not all files can be restored: %w", o.worst)}
+	return resultError{ledger.DrillData, fmt.Errorf("not all files can be restored: %w", o.worst)}
 }
 
-// failure is an error with the result that the report gives for it.
-type failure struct {
+// resultError is an error with the result that the report gives for it.
+type resultError struct {
 	result ledger.DrillResult
 	error
 }
 
-func (f failure) Unwrap() error { return f.error }
+func (f resultError) Unwrap() error { return f.error }
 
 func resultOf(err error) ledger.DrillResult {
-	var f failure
+	var f resultError
 	switch {
 	case err == nil:
 		return ledger.DrillPassed

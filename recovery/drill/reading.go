@@ -177,7 +177,7 @@ func (r *reading) one(ctx context.Context, s source, quota int) error {
 		defer v.Close()
 		err = r.content(ctx, v, s, quota)
 	}
-	if ctx.Err() != nil || errors.As(err, new(failure)) {
+	if ctx.Err() != nil || errors.As(err, new(resultError)) {
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	if err != nil {

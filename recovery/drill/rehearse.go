@@ -46,14 +46,14 @@ func (d Drill) restoreAndCheck(ctx context.Context, w *workspace, retries map[dr
 	var err error
 	if d.Scratch != "" {
 		if r.target, err = w.makeScratch(d.Scratch); err != nil {
-			return failure{ledger.DrillScratch, fmt.Errorf("make a folder in the scratch folder: %w", err)}
+			return resultError{ledger.DrillScratch, fmt.Errorf("make a folder in the scratch folder: %w", err)}
 		}
 	}
 	if err := r.connected(ctx, w); err != nil || out.Failed > 0 || d.Command == nil {
 		return err
 	}
 	if err := d.Command(ctx, r.target); err != nil {
-		return failure{ledger.DrillCommand, err}
+		return resultError{ledger.DrillCommand, err}
 	}
 	return nil
 }

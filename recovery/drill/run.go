@@ -10,6 +10,7 @@ import (
 	"holdfast/p2p/poll"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
+	"holdfast/vault/failure"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/replica/history"
@@ -108,7 +109,7 @@ func (d Drill) enter(ctx context.Context, log *drillbook.Log, kind ledger.DrillK
 		d.warnOf(log.End(result, out.failed))
 	}
 	if out.Result == ledger.DrillNetwork {
-		out.NotEntered = fmt.Errorf("%w (%v)", ErrNotEntered, poll.ErrNetwork)
+		out.NotEntered = fmt.Errorf("%w (%w)", ErrNotEntered, poll.ErrNetwork)
 		end(d.Options.Now())
 		return
 	}
@@ -116,7 +117,7 @@ func (d Drill) enter(ctx context.Context, log *drillbook.Log, kind ledger.DrillK
 }
 
 // ErrNotEntered says that a change was made on this machine, and too few members have it.
-var ErrNotEntered = errors.New("a later status, watch or drill enters it")
+var ErrNotEntered error = failure.WorkError{Work: "a later status, watch or drill enters it"}
 
 // Update changes a log and enters it into the ledger. Change is called once, with the members' time
 // if they answer. The error is its own, or ErrNotEntered.
@@ -138,7 +139,7 @@ func (d Drill) Update(ctx context.Context, log *drillbook.Log, change func(now t
 		err = log.Sync(ctx, drillbook.MembersOf(rep))
 	}
 	if err != nil {
-		return fmt.Errorf("%w (%v)", ErrNotEntered, err)
+		return fmt.Errorf("%w (%w)", ErrNotEntered, err)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func (r *reading) write(ctx context.Context, v view, o restorer.Options, picked 
 		return err
 	}
 	if err = cmp.Or(err, unwritten); err != nil {
-		return failure{ledger.DrillScratch, fmt.Errorf("scratch folder: %w", err)}
+		return resultError{ledger.DrillScratch, fmt.Errorf("scratch folder: %w", err)}
 	}
 	for _, path := range written {
 		r.checkWritten(ctx, v, o.Target, path)

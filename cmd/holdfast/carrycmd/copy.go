@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
@@ -24,6 +23,7 @@ import (
 	"holdfast/vault/catalog"
 	"holdfast/vault/check"
 	"holdfast/vault/datakind"
+	"holdfast/vault/failure"
 )
 
 // copyFlags are the flags of `copy`.
@@ -131,7 +131,7 @@ func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
 // partlyKnown returns an error if a vault may have snapshots, deletions or revocations that the run has not seen.
 func partlyKnown(s *vault.Session, st poll.Standing) error {
 	if err := st.Enough(); err != nil {
-		return exit.AwaitNodes(diagnosis.WorkError{Work: fmt.Sprintf("only the known snapshots of vault %s were considered", s.Replica.Profile.Name), Err: err}, exit.Network,
+		return exit.AwaitNodes(failure.WorkError{Work: fmt.Sprintf("only the known snapshots of vault %s were considered", s.Replica.Profile.Name), Err: err}, exit.Network,
 			remedy.Stepf("run the same command when more members answer; %v names the silent ones", remedy.Command{"status"}))
 	}
 	return nil

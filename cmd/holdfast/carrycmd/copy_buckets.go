@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/progress"
@@ -19,6 +18,7 @@ import (
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
+	"holdfast/vault/failure"
 )
 
 // bucketCopy is one run of copy --buckets.
@@ -138,7 +138,7 @@ func (c bucketCopy) end(r bucketcopy.Result, from *vault.Session, st poll.Standi
 		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(int(n), "item")), exit.Unread,
 			"the warnings say why; the same command tries only these again")
 	case c.from.Doubt != nil:
-		return exit.AwaitNodes(diagnosis.WorkError{Work: fmt.Sprintf("only the known state of the buckets of vault %s was copied", from.Replica.Name()), Err: c.from.Doubt},
+		return exit.AwaitNodes(failure.WorkError{Work: fmt.Sprintf("only the known state of the buckets of vault %s was copied", from.Replica.Name()), Err: c.from.Doubt},
 			exit.Network, remedy.Stepf("run the same command when more nodes answer; %v names the silent ones", remedy.Command{"status"}))
 	}
 	return c.Written(partlyKnown(from, st), remedy.Stepf("free disk space and run the same command again"))

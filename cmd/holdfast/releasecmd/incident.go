@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
@@ -19,6 +18,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/p2p/poll"
 	"holdfast/vault/deletion/incident"
+	"holdfast/vault/failure"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 	"holdfast/vault/visit"
@@ -80,7 +80,7 @@ func exportIncident(ctx context.Context, a *cli.App, f access.PlaceFlags) error 
 	}
 	warnGaps(a, r)
 	if !r.Sealed || !r.Enough {
-		return exit.AwaitNodes(diagnosis.WorkError{Work: "the export was written, but has gaps", Err: poll.ErrNoQuorum}, exit.Network, remedy.Stepf("keep this file, and export again to another when more operators are up"))
+		return exit.AwaitNodes(failure.WorkError{Work: "the export was written, but has gaps", Err: poll.ErrNoQuorum}, exit.Network, remedy.Stepf("keep this file, and export again to another when more operators are up"))
 	}
 	a.Say("exported %s and %s; note the fingerprint apart from the file: %s", prose.Plural(len(r.Requests), "request"), prose.Plural(len(r.Events), "event"), r.Fingerprint)
 	a.Say("to check it: %v", remedy.Command{"incident", "verify", "FILE", "--vault", r.Vault})

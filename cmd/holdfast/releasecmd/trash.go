@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
@@ -21,6 +20,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/deletion/requests"
+	"holdfast/vault/failure"
 )
 
 func TrashCommand(a *cli.App) *cobra.Command {
@@ -44,7 +44,7 @@ func (t openTrash) incomplete() error {
 	if t.Doubt == nil {
 		return nil
 	}
-	return exit.AwaitNodes(diagnosis.WorkError{Work: "there may be more in the trash", Err: t.Doubt}, exit.Network, remedy.Stepf("run the same command again when more operators answer"))
+	return exit.AwaitNodes(failure.WorkError{Work: "there may be more in the trash", Err: t.Doubt}, exit.Network, remedy.Stepf("run the same command again when more operators answer"))
 }
 
 // inTrash opens the trash for do: through this machine's device, or as a visitor.

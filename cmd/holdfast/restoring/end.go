@@ -6,17 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/app/diagnosis"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/snapshot"
+	"holdfast/vault/failure"
 	"holdfast/vault/restore"
 )
 
 var (
-	errNotRestored = diagnosis.WorkError{Work: "some files could not be restored; they are listed above"}
+	errNotRestored = failure.WorkError{Work: "some files could not be restored; they are listed above"}
 	errRenamed     = errors.New("everything was restored, some of it under other names; they are listed above")
 	errSkipped     = errors.New("restored, but without the files of some snapshots")
 	errUnset       = errors.New("all data was restored, but not every owner, mode, time or attribute; see above")

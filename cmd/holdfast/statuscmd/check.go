@@ -29,6 +29,7 @@ import (
 	"holdfast/vault/catalog"
 	"holdfast/vault/check"
 	"holdfast/vault/datakind"
+	"holdfast/vault/failure"
 	"holdfast/vault/object"
 	"holdfast/vault/status"
 )
@@ -198,7 +199,7 @@ func incomplete(f status.Findings) error {
 	case health.DoubtsBuckets(f):
 		return exit.AwaitNodes(f.Doubt, exit.Network, remedy.Stepf("try again when more operators answer; %v gives the reason", remedy.Command{"status"}))
 	case f.Doubt != nil:
-		return exit.AwaitNodes(diagnosis.WorkError{Work: "only the known snapshots were checked", Err: f.Doubt}, exit.Network, remedy.Stepf("try again when more operators answer; %v names the silent ones", remedy.Command{"status"}))
+		return exit.AwaitNodes(failure.WorkError{Work: "only the known snapshots were checked", Err: f.Doubt}, exit.Network, remedy.Stepf("try again when more operators answer; %v names the silent ones", remedy.Command{"status"}))
 	}
 	return nil
 }
