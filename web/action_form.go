@@ -56,6 +56,8 @@ func ask(kind inputKind, name, key string) input {
 
 func (in input) optional() input { in.Optional = true; return in }
 
+func (in input) folded() input { in.Folded = true; return in }
+
 func (in input) preset(value string) input { in.Value = value; return in }
 
 func (in input) forFlag(name string) input { in.flag = name; return in }

@@ -49,31 +49,31 @@ func (o *order) vaultName() string {
 	return o.Vault.name
 }
 
-// run runs a command in the order's vault. Typed text must be the value of a flag, or stand after "--".
+// run runs a command in the order's vault. Typed text must be the value of a flag, or stand after "--". A command with
+// the argument withKit gets the kit on its standard input.
 func (o *order) run(args ...string) (transcript, error) {
-	return o.converseIn(o.vaultName(), o.task, "", args)
+	input := ""
+	if end := slices.Index(append(slices.Clip(args), "--"), "--"); slices.Contains(args[:end], withKit) {
+		input = o.kit
+	}
+	return o.converseIn(o.vaultName(), o.task, input, args)
 }
 
+const withKit = "--phrase-file=-"
+
 // runFor runs a command whose exit code is its whole verdict, and has the words for its success.
-func (o *order) runFor(done, next phrase, args ...string) (report, error) {
-	if heard, err := o.run(args...); err != nil {
+func (o *order) runFor(done concern, args ...string) (report, error) {
+	heard, err := o.run(args...)
+	if err != nil {
 		return o.failed(heard, err)
 	}
-	return succeed(done, next)
+	done.Tone = sound
+	return report{concern: done}, nil
 }
 
 // runs is the work of an action that only runs such a command.
 func runs(done string, args ...string) func(context.Context, *order) (report, error) {
-	return func(_ context.Context, o *order) (report, error) { return o.runFor(say(done), phrase{}, args...) }
-}
-
-// runWithKit gives the command the kit on its standard input.
-func (o *order) runWithKit(args ...string) (transcript, error) {
-	end := slices.Index(args, "--")
-	if end < 0 {
-		end = len(args)
-	}
-	return o.converseIn(o.vaultName(), o.task, o.kit, slices.Concat(args[:end], []string{"--phrase-file=-"}, args[end:]))
+	return func(_ context.Context, o *order) (report, error) { return o.runFor(concern{Text: say(done)}, args...) }
 }
 
 func (o *order) failed(heard transcript, err error) (report, error) {

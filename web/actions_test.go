@@ -101,7 +101,7 @@ func TestEachActionRunsItsCommand(t *testing.T) {
 		{v + "offsite-verify?copy=c0&", "", "", "has found no fault", "offsite run --verify -- c0"},
 		{v + "offsite-read?copy=c0&", "", "", "has found no fault", "offsite run --read-all -- c0"},
 		{v + "revoke?", "device=key2", "will never again", "till</bdi> is locked out", "vault device revoke --phrase-file=- -- key2"},
-		{v + "renew?", "", "This ends an open request", "in force", "vault change --renew --phrase-file=-"},
+		{v + "renew?", "", "This ends an open request", "in force", "vault change --phrase-file=- --renew"},
 		{v + "finish?request=ea8ef63200&", "", "", "in force", "vault change --phrase-file=- -- ea8ef63200"},
 		{v + "veto?request=ea8ef63200&", "", "", "request <bdi>ea8ef632", "release veto --phrase-file=- -- ea8ef63200"},
 		{v + "undo?request=77aa01bc00&", "", "", "have undone", "trash undo -- 77aa01bc00"},
@@ -144,7 +144,7 @@ func TestFollowingAcceptsOnlyWhomItHasNamed(t *testing.T) {
 		t.Errorf("a button is missing:\n%s", preview)
 	}
 	m.step(page, confirmation(preview), "in force")
-	m.ran("vault change --follow-network --decline=k3 --accept=k1 --phrase-file=-")
+	m.ran("vault change --phrase-file=- --follow-network --decline=k3 --accept=k1")
 }
 
 const someMove = `{"message_type":"move_plan","snapshots":412,"strict_holds":[{"id":"9e07c1aa55","until":"2032-01-01T12:00:00Z"}]}

@@ -57,7 +57,7 @@ func (s *Server) showChanges(w http.ResponseWriter, r *http.Request, v *vaultSta
 	}
 	name := view.Bucket
 	q := question[overview.Changes]{key: name + " " + chosen, every: changesEvery}
-	q.work = func(ctx context.Context) (overview.Changes, error) { return s.askChanges(ctx, v.name, name, span) }
+	q.work = func(ctx context.Context) (overview.Changes, error) { return v.Changes(ctx, name, span) }
 	view.answer = v.changes.ask(s, q, patience).current()
 	view.Cause = causeOf(view.Err)
 	view.drawBars(v)

@@ -19,7 +19,7 @@ import (
 )
 
 // harmedBucket has some overwrites all the time, and many deletions from a day ago on.
-func harmedBucket(_ context.Context, _, _ string, span time.Duration) (overview.Changes, error) {
+func harmedBucket(span time.Duration) overview.Changes {
 	c := overview.Changes{Coverage: changes.Coverage{Complete: true}, Since: noon.Add(-span), Until: noon, AllAuthors: 2}
 	for i := range c.Periods {
 		c.Periods[i] = changes.Sum{Replaced: int64(i * i % 7 * 40), FirstLoss: c.Since.Add(time.Duration(i) * time.Hour)}
@@ -28,7 +28,7 @@ func harmedBucket(_ context.Context, _, _ string, span time.Duration) (overview.
 	for _, a := range []table.Author{{ID: "HFEXPORT", Name: "<export>"}, {ID: "HFEXAMPLEEXAMPLE2345.rlwd.1893456000.1901232000.c2hvcHMvMTIv"}} {
 		c.Authors = append(c.Authors, &changes.Sum{Group: changes.Group{Author: a}, Deleted: 1550, First: c.Since, Last: noon})
 	}
-	return c, nil
+	return c
 }
 
 func TestABarChoosesTheSecondBeforeItsFirstLoss(t *testing.T) {

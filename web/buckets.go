@@ -1,7 +1,6 @@
 package web
 
 import (
-	"context"
 	"net/http"
 
 	"holdfast/bucket/accesskeys"
@@ -27,8 +26,7 @@ type keyView struct {
 
 func (s *Server) showBuckets(w http.ResponseWriter, r *http.Request, v *vaultState) {
 	v.stored.renewFor(r)
-	work := func(ctx context.Context) (overview.Stored, error) { return s.askStored(ctx, v.name) }
-	q := question[overview.Stored]{every: renewal(v.stored.peek().Err), work: work}
+	q := question[overview.Stored]{every: renewal(v.stored.peek().Err), work: v.Stored}
 	view := bucketsView{answer: v.stored.ask(s, q, patience).current(), URL: v.url, NoGateway: s.noGateway(v)}
 	view.OnlyReads = s.rightsIn(v) == ledger.Read
 	var err error

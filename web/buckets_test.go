@@ -37,16 +37,13 @@ func TestBucketsAreShownAndDownloaded(t *testing.T) {
 // withStored gives every vault two buckets, and pins in each state.
 func (m *machine) withStored() *machine {
 	root := cid.MustParse("bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgtqy55fbzdi")
-	m.askChanges = harmedBucket
-	m.askStored = func(context.Context, string) (overview.Stored, error) {
-		s := overview.Stored{AllPins: 230, Buckets: []gateway.Listed{{Name: "invoices", Locking: true, Objects: 5120, Bytes: 3 << 30}, {Name: "photos", Objects: 1}}}
-		s.Pins = make([]gateway.Pin, 3)
-		for i, status := range []ipfs.Status{ipfs.Pinned, "queued", "failed"} {
-			p := &s.Pins[i]
-			p.Root, p.Name, p.Status, p.Bytes, p.Published = root, "web site", status, 40<<20, i == 0
-		}
-		return s, nil
+	s := overview.Stored{AllPins: 230, Buckets: []gateway.Listed{{Name: "invoices", Locking: true, Objects: 5120, Bytes: 3 << 30}, {Name: "photos", Objects: 1}}}
+	s.Pins = make([]gateway.Pin, 3)
+	for i, status := range []ipfs.Status{ipfs.Pinned, "queued", "failed"} {
+		p := &s.Pins[i]
+		p.Root, p.Name, p.Status, p.Bytes, p.Published = root, "web site", status, 40<<20, i == 0
 	}
+	m.stored = s
 	return m
 }
 

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"context"
 
 	"holdfast/app/messages"
@@ -15,13 +14,12 @@ func hostNameForm(o *order) form {
 }
 
 func setHostName(_ context.Context, o *order) (report, error) {
-	if heard, err := o.run("node", "hostname", "--dir="+o.cfg.NodeDir, "--", cmp.Or(o.get("host-name"), "off")); err != nil {
-		return o.failed(heard, err)
+	name := o.get("host-name")
+	done := concern{Text: say("host_name_done", "name", name), Next: say("host_name_done_next")}
+	if name == "" {
+		name, done = "off", concern{Text: say("host_name_off")}
 	}
-	if o.get("host-name") == "" {
-		return succeed(say("host_name_off"), phrase{})
-	}
-	return succeed(say("host_name_done", "name", o.get("host-name")), say("host_name_done_next"))
+	return o.runFor(done, "node", "hostname", "--dir="+o.cfg.NodeDir, "--", name)
 }
 
 func addressForm(o *order) form {
@@ -57,10 +55,6 @@ func mendAddress(_ context.Context, o *order) (report, error) {
 	if m == nil {
 		return o.failed(heard, err)
 	}
-	names, _ := o.names() // the first page says why they cannot be read
-	for _, name := range names {
-		o.vault(name).changed()
-	}
-	o.network.expire()
+	o.expireNode()
 	return succeed(say("mend_done", "name", m.Operator), phrase{})
 }

@@ -91,5 +91,5 @@ func unadmitForm(o *order) form {
 
 func unadmitServer(_ context.Context, o *order) (report, error) {
 	defer o.network.expire()
-	return o.runFor(say("unadmit_done"), say("unadmit_done_next"), "network", "admit", "--withdraw", "--dir="+o.cfg.NodeDir, "--", o.get("server"))
+	return o.runFor(concern{Text: say("unadmit_done"), Next: say("unadmit_done_next")}, "network", "admit", "--withdraw", "--dir="+o.cfg.NodeDir, "--", o.get("server"))
 }

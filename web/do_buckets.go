@@ -61,5 +61,5 @@ func removeKeyForm(o *order) form {
 }
 
 func removeKey(_ context.Context, o *order) (report, error) {
-	return o.runFor(say("key_removed"), say("key_removed_id", "id", o.get("id")), "s3", "key", "remove", "--", o.get("id"))
+	return o.runFor(concern{Text: say("key_removed"), Next: say("key_removed_id", "id", o.get("id"))}, "s3", "key", "remove", "--", o.get("id"))
 }

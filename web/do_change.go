@@ -13,7 +13,7 @@ import (
 
 // change runs holdfast vault change. A request that waits is a result, and no failure.
 func (o *order) change(args ...string) (report, error) {
-	heard, err := o.runWithKit(append([]string{"vault", "change"}, args...)...)
+	heard, err := o.run(append([]string{"vault", "change", withKit}, args...)...)
 	m := decoded[messages.Charter](heard)
 	switch {
 	case m == nil || err != nil && (m.State == "done" || heard.exitName() != "E_RETENTION"):
@@ -80,10 +80,8 @@ func previewRevocation(_ context.Context, o *order) (report, error) {
 }
 
 func revoke(_ context.Context, o *order) (report, error) {
-	if heard, err := o.runWithKit("vault", "device", "revoke", "--", o.get("device")); err != nil {
-		return o.failed(heard, err)
-	}
-	return succeed(say("revoke_done", "name", o.Previewed.Body), say("revoke_done_next"))
+	done := concern{Text: say("revoke_done", "name", o.Previewed.Body), Next: say("revoke_done_next")}
+	return o.runFor(done, "vault", "device", "revoke", withKit, "--", o.get("device"))
 }
 
 // previewFollowing names each new operator. Its Body holds the flags that accept exactly those.

@@ -112,7 +112,7 @@ func foldersIn(dir string) (paths []string, note phrase) {
 	return paths, note
 }
 
-// previewFolders keeps the flags for changeFolders, which then does what was shown even if the file has changed.
+// previewFolders keeps the flags for changeAsPreviewed.
 func previewFolders(_ context.Context, o *order) (report, error) {
 	have, wanted := setup.SourcesOfJob(o.job()).Paths, o.Values["path"]
 	var flags []string
@@ -164,13 +164,4 @@ func exclusionChanges(o *order) (flags []string, points []phrase) {
 		}
 	}
 	return flags, points
-}
-
-func changeFolders(_ context.Context, o *order) (report, error) {
-	flags, _ := o.Previewed.Body.([]string)
-	m, r := o.changeJob("", flags...)
-	if m != nil {
-		r.Next = say("folders_next")
-	}
-	return r, nil
 }

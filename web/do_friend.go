@@ -10,11 +10,10 @@ import (
 )
 
 func friendForm(*order) form {
-	announce, listen := ask(inputText, "announce", "friend_announce").optional(), ask(inputText, "listen", "friend_listen").optional()
-	announce.Folded, listen.Folded = true, true
 	return form{Fields: []input{
 		ask(inputText, "name", "friend_name"), ask(inputText, "folder", "friend_folder"), ask(inputNumber, "offer", "friend_offer").preset("500"),
-		ask(inputText, "host-name", "host_name").optional(), announce, listen,
+		ask(inputText, "host-name", "host_name").optional(),
+		ask(inputText, "announce", "friend_announce").optional().folded(), ask(inputText, "listen", "friend_listen").optional().folded(),
 	}}
 }
 

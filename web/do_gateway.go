@@ -9,7 +9,7 @@ import (
 
 // noGateway has no tone while a gateway serves the vault on this machine.
 func (s *Server) noGateway(v *vaultState) concern {
-	if s.askEndpoint(context.Background(), v.name) != "" { // it reads only local files
+	if v.Endpoint(context.Background()) != "" { // it reads only local files
 		return concern{}
 	}
 	c := concern{Tone: still, Text: say("gateway_none"), Next: say("gateway_none_next"), Buttons: []link{v.button("start-gateway")}}
@@ -30,20 +30,18 @@ func (s *Server) rightsIn(v *vaultState) ledger.Rights {
 }
 
 func startGatewayForm(o *order) form {
-	if endpoint := o.askEndpoint(context.Background(), o.Vault.name); endpoint != "" {
+	if endpoint := o.Vault.Endpoint(context.Background()); endpoint != "" {
 		return obstacle(say("gateway_runs", "address", endpoint))
 	}
 	if rights := o.rightsIn(o.Vault); rights == ledger.Read || rights == ledger.Append {
 		return form{Obstacle: o.noGateway(o.Vault)}
 	}
-	listen := ask(inputText, "listen", "gateway_listen").optional()
-	listen.Folded = true
-	return form{Fields: []input{listen}}
+	return form{Fields: []input{ask(inputText, "listen", "gateway_listen").optional().folded()}}
 }
 
 // startGateway installs no service over an existing one, whose flags would be lost.
 func startGateway(ctx context.Context, o *order) (r report, err error) {
-	installed, err := o.resumeGateway(ctx, o.Vault.name)
+	installed, err := o.Vault.ResumeGateway(ctx)
 	if err != nil {
 		return o.failed(nil, err)
 	}
@@ -62,7 +60,7 @@ func startGateway(ctx context.Context, o *order) (r report, err error) {
 		}
 	}
 	r.Tone = sound
-	r.Text = say("gateway_runs", "address", o.askEndpoint(ctx, o.Vault.name))
+	r.Text = say("gateway_runs", "address", o.Vault.Endpoint(ctx))
 	r.Buttons = []link{o.Vault.button("make-bucket"), o.Vault.button("add-key")}
 	return r, nil
 }
@@ -73,9 +71,6 @@ func makeBucketForm(o *order) form {
 
 func makeBucket(_ context.Context, o *order) (report, error) {
 	name := o.get("name")
-	if heard, err := o.run("bucket", "create", "--", name); err != nil {
-		return o.failed(heard, err)
-	}
-	done := concern{Tone: sound, Text: say("bucket_made", "name", name), Buttons: []link{o.Vault.button("add-key", "bucket", name)}}
-	return report{concern: done}, nil
+	done := concern{Text: say("bucket_made", "name", name), Buttons: []link{o.Vault.button("add-key", "bucket", name)}}
+	return o.runFor(done, "bucket", "create", "--", name)
 }

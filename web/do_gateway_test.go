@@ -3,7 +3,6 @@
 package web
 
 import (
-	"context"
 	"net/url"
 	"os"
 	"testing"
@@ -14,8 +13,7 @@ import (
 func TestNoKeyIsMadeUntilTheGatewayRuns(t *testing.T) {
 	m := newMachine(t, []string{"shop"}, healthy()).withStored()
 	m.standIn(prints(`{"message_type":"s3_service"}`, `{"message_type":"s3_key_added","secret_access_key":"first-secret"}`))
-	m.resumeGateway = func(context.Context, string) (bool, error) { return false, nil }
-	m.askEndpoint = func(context.Context, string) string {
+	m.endpoint = func() string {
 		_, err := os.Stat(m.cfg.Program + ".args")
 		return prose.Mark(err == nil, "http://127.0.0.1:9000")
 	}

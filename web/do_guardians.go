@@ -10,6 +10,7 @@ import (
 	"holdfast/app/guardians"
 	"holdfast/app/invite"
 	"holdfast/internal/typed"
+	"holdfast/ledger"
 	"holdfast/web/overview"
 )
 
@@ -38,7 +39,10 @@ type invitedView struct {
 func (s *Server) showPeople(w http.ResponseWriter, r *http.Request, v *vaultState) {
 	v.facts.renewFor(r)
 	k := s.know(v)
-	view := peopleView{Facts: k, Add: []link{v.button("add-guardian")}, Move: []link{v.button("move")}, Outcome: s.latest("invitation")}
+	view := peopleView{Facts: k, Add: []link{v.button("add-guardian")}, Outcome: s.latest("invitation")}
+	if k.Rights != ledger.Append { // a move must read the vault
+		view.Move = []link{v.button("move")}
+	}
 	for _, g := range k.Guardians {
 		view.Guardians = append(view.Guardians, personView[overview.Guardian]{g, []link{v.button("replace-guardian", "old", g.Name)}})
 	}

@@ -20,9 +20,9 @@ import (
 // jobActions change the job that the address names. They run holdfast config change, which can set no command or hook.
 func jobActions() []action {
 	return []action{
-		{Name: "folders", Tab: "jobs", Template: "folders", Form: ofJob(foldersForm), Preview: previewFolders, Do: changeFolders},
+		{Name: "folders", Tab: "jobs", Template: "folders", Form: ofJob(foldersForm), Preview: previewFolders, Do: changeAsPreviewed("folders_next")},
 		{Name: "schedule", Tab: "jobs", Form: ofJob(scheduleForm), Do: changeSchedule},
-		{Name: "keep", Tab: "jobs", Form: ofJob(keepForm), Preview: previewKeep, Do: changeKeep},
+		{Name: "keep", Tab: "jobs", Form: ofJob(keepForm), Preview: previewKeep, Do: changeAsPreviewed("keep_next")},
 		{Name: "route", Tab: "jobs", Template: "route", Form: ofJob(routeForm), Do: changeRoute},
 		{Name: "test-route", Tab: "jobs", Template: "route", Form: ofJob(testForm), Do: testRoute},
 	}
@@ -64,6 +64,18 @@ func (o *order) changeJob(input string, flags ...string) (*messages.ConfigChange
 		return m, report{concern: concern{Tone: sound, Text: say("job_changed", "job", o.get("job"))}}
 	}
 	return nil, report{concern: failed(o.task, heard, say("job_unchanged"), err)}
+}
+
+// changeAsPreviewed uses the flags that a preview has kept, and so does what was shown even if the file has changed.
+func changeAsPreviewed(nextKey string) func(context.Context, *order) (report, error) {
+	return func(_ context.Context, o *order) (report, error) {
+		flags, _ := o.Previewed.Body.([]string)
+		m, r := o.changeJob("", flags...)
+		if m != nil {
+			r.Next = say(nextKey)
+		}
+		return r, nil
+	}
 }
 
 func scheduleForm(_ *order, j jobs.Job) form {
@@ -127,7 +139,7 @@ func keepForm(_ *order, j jobs.Job) (f form) {
 	return f
 }
 
-// previewKeep keeps the flags for changeKeep, as previewFolders does.
+// previewKeep keeps the flags for changeAsPreviewed.
 func previewKeep(_ context.Context, o *order) (report, error) {
 	var flags []string
 	for _, in := range keepForm(o, o.job()).Fields {
@@ -153,15 +165,6 @@ func previewKeep(_ context.Context, o *order) (report, error) {
 	}
 	if o.get("hold") != "" {
 		r.Points = append(r.Points, say("keep_holds_last"))
-	}
-	return r, nil
-}
-
-func changeKeep(_ context.Context, o *order) (report, error) {
-	flags, _ := o.Previewed.Body.([]string)
-	m, r := o.changeJob("", flags...)
-	if m != nil {
-		r.Next = say("keep_next")
 	}
 	return r, nil
 }

@@ -19,10 +19,8 @@ func needsNode(o *order) form {
 // nodeCommand returns the work of a command below holdfast node. Its texts are DONE and DONE_next.
 func nodeCommand(done string, args ...string) func(context.Context, *order) (report, error) {
 	return func(_ context.Context, o *order) (report, error) {
-		defer o.node.expire()
-		defer o.leaving.expire()
-		defer o.network.expire()
-		return o.runFor(say(done), say(done+"_next"), slices.Concat([]string{"node"}, args, []string{"--dir=" + o.cfg.NodeDir})...)
+		defer o.expireNode()
+		return o.runFor(concern{Text: say(done), Next: say(done + "_next")}, slices.Concat([]string{"node"}, args, []string{"--dir=" + o.cfg.NodeDir})...)
 	}
 }
 

@@ -30,10 +30,7 @@ func moveForm(o *order) form {
 			isNeeded := name == "allow-few-operators" && f.HasStopped && f.Voters.Able < setup.EnoughOperators
 			moving.Fields = append(moving.Fields, input{Kind: inputCheck, Name: name, Label: label, Optional: true, Folded: !isNeeded})
 		}
-		leave := ask(inputLines, "leave", "move_leave").optional()
-		skip := ask(inputLines, "skip", "move_skip").optional()
-		leave.Folded, skip.Folded = true, true
-		moving.Fields = append(moving.Fields, leave, skip)
+		moving.Fields = append(moving.Fields, ask(inputLines, "leave", "move_leave").optional().folded(), ask(inputLines, "skip", "move_skip").optional().folded())
 		return moving
 	})
 }

@@ -19,8 +19,7 @@ func createForm(o *order) form {
 	if o.hasJoined() && o.get("network") == "" { // an interrupted creation can be repeated
 		return obstacle(say("create_joined"))
 	}
-	listen := ask(inputText, "listen", "join_listen").optional()
-	listen.Folded = true
+	listen := ask(inputText, "listen", "join_listen").optional().folded()
 	return form{Fields: []input{
 		ask(inputText, "network", "create_network"), ask(inputText, "name", "create_name"),
 		ask(inputNumber, "offer", "join_offer").preset("500"), ask(inputText, "host-name", "host_name").optional(), listen,
@@ -28,17 +27,12 @@ func createForm(o *order) form {
 }
 
 func createNetwork(_ context.Context, o *order) (report, error) {
-	defer o.network.expire()
-	defer o.node.expire()
+	defer o.expireNode()
 	network := strings.ToLower(strings.Join(strings.Fields(o.get("network")), "-"))
-	heard, err := o.run(slices.Concat([]string{"network", "create", "--dir=" + o.cfg.NodeDir, "--offer=" + o.get("offer") + "GB"},
-		o.flags("name", "host-name", "listen"), []string{"--", network})...)
-	if err != nil {
-		return o.failed(heard, err)
-	}
-	done := concern{Tone: sound, Text: say("create_done", "network", network), Next: say("create_done_next")}
+	done := concern{Text: say("create_done", "network", network), Next: say("create_done_next")}
 	done.Buttons = []link{o.button("invite"), {URL: o.root() + "/setup", Text: say("welcome_setup")}}
-	return report{concern: done}, nil
+	args := []string{"network", "create", "--dir=" + o.cfg.NodeDir, "--offer=" + o.get("offer") + "GB"}
+	return o.runFor(done, slices.Concat(args, o.flags("name", "host-name", "listen"), []string{"--", network})...)
 }
 
 func inviteForm(o *order) form {

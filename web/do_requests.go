@@ -81,10 +81,7 @@ func finishChange(_ context.Context, o *order) (report, error) {
 }
 
 func vetoRequest(_ context.Context, o *order) (report, error) {
-	if heard, err := o.runWithKit("release", "veto", "--", o.get("request")); err != nil {
-		return o.failed(heard, err)
-	}
-	return succeed(say("veto_done"), o.requestName())
+	return o.runFor(concern{Text: say("veto_done"), Next: o.requestName()}, "release", "veto", withKit, "--", o.get("request"))
 }
 
 func undoDeletion(_ context.Context, o *order) (report, error) {
@@ -92,7 +89,7 @@ func undoDeletion(_ context.Context, o *order) (report, error) {
 	if id := o.get("request"); id != "" {
 		args = []string{"trash", "undo", "--", id}
 	}
-	return o.runFor(say("undo_done"), o.requestName(), args...)
+	return o.runFor(concern{Text: say("undo_done"), Next: o.requestName()}, args...)
 }
 
 // newsEvent is what identifies an event. Its message changes with its state.

@@ -42,8 +42,7 @@ func resumeForm(o *order) form {
 			fields = append(fields, old)
 		}
 		if !o.hasJoined() {
-			offer := ask(inputNumber, "offer", "resume_offer").preset("500")
-			offer.Folded = true
+			offer := ask(inputNumber, "offer", "resume_offer").preset("500").folded()
 			fields = append(fields, ask(inputLines, "line", "resume_line").optional(), offer)
 		}
 		return form{Fields: fields}
@@ -152,7 +151,7 @@ func resumeBackups(_ context.Context, o *order) (report, error) {
 	defer linkguard.Remove(o.reviewedFile())
 	flags = append(flags, "--config="+o.cfg.JobsFile, "--language="+o.Language)
 	for _, key := range o.Values["device"] {
-		switch heard, err := o.runWithKit("vault", "device", "revoke", "--", key); {
+		switch heard, err := o.run("vault", "device", "revoke", withKit, "--", key); {
 		case heard.exitName() == "E_NO_RIGHT": // as for a machine that is revoked already; setup fails unless it is
 			flags = append(flags, "--revoke="+key)
 		case err != nil:
@@ -160,7 +159,7 @@ func resumeBackups(_ context.Context, o *order) (report, error) {
 		}
 	}
 	a := answers{Paths: pathsIn(o.get("paths")), Hour: o.get("hour")}
-	heard, err := o.runWithKit(a.args(flags...)...)
+	heard, err := o.run(a.args(append(flags, withKit)...)...)
 	end := decoded[messages.SetupEnd](heard)
 	result := setupResult(o.task, heard, end, err)
 	if err != nil || end == nil || !end.Complete {

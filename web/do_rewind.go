@@ -16,12 +16,8 @@ func rewindForm(*order) form {
 }
 
 func withRewindChoices(fields ...input) form {
-	f := form{Fields: fields}
-	for _, in := range []input{ask(inputCheck, "drop-locked", "rewind_locked"), ask(inputCheck, "allow-incomplete", "rewind_incomplete")} {
-		in.Optional, in.Folded = true, true
-		f.Fields = append(f.Fields, in)
-	}
-	return f
+	locked, incomplete := ask(inputCheck, "drop-locked", "rewind_locked"), ask(inputCheck, "allow-incomplete", "rewind_incomplete")
+	return form{Fields: append(fields, locked.optional().folded(), incomplete.optional().folded())}
 }
 
 // rewound is a rewind, with the first of its conflicts.

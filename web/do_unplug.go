@@ -4,7 +4,7 @@ import "context"
 
 func stopStore(_ context.Context, o *order) (report, error) {
 	o.store.letGo()
-	r, err := o.runFor(say("unplug_done"), nextAfterStop(), "store", "stop")
+	r, err := o.runFor(concern{Text: say("unplug_done"), Next: nextAfterStop()}, "store", "stop")
 	if r.Tone == bad {
 		o.store.hold()
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -17,17 +18,9 @@ import (
 
 // explain says in plain words what has failed, and what to do.
 func explain(err error) phrase {
-	var foreignLine invitation.KindError
-	if errors.As(err, &foreignLine) {
-		switch foreignLine.Got {
-		case invitation.Guardian:
-			return say("error_for_guardian")
-		case invitation.Recovery:
-			return say("error_for_recovery")
-		case invitation.Address:
-			return say("error_for_address")
-		}
-		return say("error_for_network")
+	if line, ok := errors.AsType[invitation.KindError](err); ok {
+		keys := map[invitation.Kind]string{invitation.Guardian: "error_for_guardian", invitation.Recovery: "error_for_recovery", invitation.Address: "error_for_address"}
+		return say(cmp.Or(keys[line.Got], "error_for_network"))
 	}
 	for _, known := range []struct {
 		text   phrase

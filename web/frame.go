@@ -83,12 +83,9 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, p page) {
 	if s.isAboutOwnDisks(r) {
 		v = v.alone
 	}
-	f := frame{page: p, Language: v.File, Side: s.sideBar(p.Place), Warnings: s.elsewhere(r, p.Reads)}
+	f := frame{page: p, Language: v.File, Side: s.sideBar(p), Warnings: s.elsewhere(r, p.Reads)}
 	for _, tag := range language.Tags(files) {
 		f.Languages = append(f.Languages, s.voices[tag].File)
-	}
-	if p.Live == 0 {
-		f.dropCalmMarks()
 	}
 	var b bytes.Buffer
 	if err := v.pages[p.Template].ExecuteTemplate(&b, "layout", f); err != nil {
@@ -98,54 +95,6 @@ func (s *Server) render(w http.ResponseWriter, r *http.Request, p page) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(max(p.Status, http.StatusOK))
 	_, _ = w.Write(visible.Page(b.Bytes()))
-}
-
-// dropCalmMarks is for a page that is not kept up to date: it would still call a vault safe or empty a week later.
-func (f frame) dropCalmMarks() {
-	for _, group := range f.Side {
-		for i, l := range group.Links {
-			if !l.Mark.Tone.IsAlarm() {
-				group.Links[i].Mark = mark{}
-			}
-		}
-	}
-}
-
-// sideBar lists all that this machine has.
-func (s *Server) sideBar(place string) (groups []linkGroup) {
-	names, _ := s.names() // the first page says why
-	vaults := linkGroup{Title: say("side_vaults")}
-	for _, name := range names {
-		v := s.vault(name)
-		vaults.Links = append(vaults.Links, link{v.url + "/", say("as_is", "text", name), v.url == place, s.verdictOf(v, s.know(v)).Mark})
-	}
-	if len(names) > 0 {
-		groups = append(groups, vaults)
-	}
-	entry := func(path string, text phrase, m mark) link {
-		return link{s.root() + path, text, s.root()+path == place, m}
-	}
-	if wards, damaged := s.wards(); len(wards) > 0 || damaged != nil || len(s.people().Pending()) > 0 {
-		guarding := linkGroup{Title: say("side_guarded")}
-		for _, g := range wards {
-			guarding.Links = append(guarding.Links, link{g.url + "/", say("as_is", "text", g.Name), g.url == place, s.docketOf(g).verdict(g).Mark})
-		}
-		var state mark
-		if damaged != nil {
-			state = mark{watch, say("mark_attention")}
-		}
-		guarding.Links = append(guarding.Links, entry("/guard", say("side_invitations"), state))
-		groups = append(groups, guarding)
-	}
-	machine := linkGroup{Title: say("side_machine")}
-	if s.hasNode() {
-		machine.Links = append(machine.Links, entry("/node", say("node_title"), s.nodeView(0).Mark))
-	}
-	if s.keepsCopies() {
-		machine.Links = append(machine.Links, entry("/kept", say("kept_title"), s.keptView(0).Mark))
-	}
-	machine.Links = append(machine.Links, entry("/start", say("side_start"), mark{}))
-	return append(groups, machine)
 }
 
 // vaultPage begins a page under one of a vault's tabs.
@@ -208,6 +157,14 @@ type notice struct {
 
 func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, text phrase, err error) {
 	s.render(w, r, page{Template: "notice", Title: say("failed"), Body: notice{Text: text, Cause: causeOf(err)}, Status: status})
+}
+
+// checking returns the handler of a button that has some facts found again.
+func (s *Server) checking(expire func()) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		expire()
+		s.goBack(w, r)
+	}
 }
 
 // goBack ends an action on the page that it came from.

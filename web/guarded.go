@@ -86,8 +86,9 @@ type knownDocket struct {
 
 func (s *Server) docketOf(g guarded) knownDocket {
 	a := g.docket.ask(s, question[overview.Docket]{every: docketEvery, work: g.Look}, 0)
-	age := s.now().Sub(a.Value.At)
-	return knownDocket{a, a.Have && a.Err == nil && age >= 0 && age < currentFor}
+	dated := a
+	dated.At = a.Value.At // when the members have answered
+	return knownDocket{a, dated.isCurrent(s.now())}
 }
 
 // wardPage is a page under one of a guarded vault's tabs.
@@ -153,12 +154,11 @@ func (s *Server) ageOfOldest(looks []answer[overview.Docket]) *ageView {
 	return oldest.age(s.root()+"/guard", s.now())
 }
 
-func (s *Server) checkWards(w http.ResponseWriter, r *http.Request) {
+func (s *Server) expireWards() {
 	all, _ := s.wards() // the page says why
 	for _, g := range all {
 		g.docket.expire()
 	}
-	s.goBack(w, r)
 }
 
 func (s *Server) acceptInvitation(w http.ResponseWriter, r *http.Request) {

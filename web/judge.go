@@ -109,35 +109,13 @@ func notesIn(rows []concern) []concern {
 	return slices.DeleteFunc(slices.Clone(rows), func(c concern) bool { return c.Tone.IsAlarm() })
 }
 
-// beside returns the outcome of a result, with the alarms of some headlines as its present concerns.
-func (o outcome) beside(headlines ...verdictView) outcome {
+// beside returns the outcome of a result, with the alarms of a headline among its present concerns.
+func (o outcome) beside(headline verdictView) outcome {
 	o.isPinned = true
-	for _, h := range headlines {
-		if h.isUnconfirmed { // the action may have ended its alarms
-			o.isUnconfirmed = true
-			continue
-		}
-		o.present = slices.Concat(o.present, alarmsIn(append([]concern{h.concern}, h.Also...)))
+	if headline.isUnconfirmed { // the action may have ended its alarms
+		o.isUnconfirmed = true
+		return o
 	}
+	o.present = slices.Concat(o.present, alarmsIn(append([]concern{headline.concern}, headline.Also...)))
 	return o
-}
-
-// headlines returns those of all that this machine has.
-func (s *Server) headlines() (all []verdictView) {
-	names, _ := s.names() // the first page says why
-	for _, name := range names {
-		v := s.vault(name)
-		all = append(all, s.verdictOf(v, s.know(v)))
-	}
-	wards, _ := s.wards() // the list of guarded vaults says why
-	for _, g := range wards {
-		all = append(all, s.docketOf(g).verdict(g))
-	}
-	if s.hasNode() {
-		all = append(all, s.nodeView(0).verdictView)
-	}
-	if s.keepsCopies() {
-		all = append(all, s.keptView(0).verdictView)
-	}
-	return all
 }

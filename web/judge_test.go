@@ -180,7 +180,6 @@ func TestNoActionIsGreenInATroubledState(t *testing.T) {
 		"attention": {healthy(), ends("E_ATTENTION")}, "no network": {healthy(), ends("E_NETWORK")}, "a crash": {healthy(), "exit 137"},
 	} {
 		m := newMachine(t, []string{"shop"}, state.vault).withNode(node.Status{}, nil).standIn(successes + state.command)
-		m.resumeGateway = func(context.Context, string) (bool, error) { return false, nil }
 		m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\n")
 		m.serve().until("vault/shop/", "bakery")
 		var green []string
@@ -217,7 +216,7 @@ func (m *machine) perform(a action) (body string, hasRun bool) {
 		}
 		values = confirmation(body)
 	}
-	for slices.ContainsFunc(m.headlines(), func(h verdictView) bool { return h.isUnconfirmed }) {
+	for slices.ContainsFunc(m.subjects(), func(one subject) bool { return one.headline.isUnconfirmed }) {
 		m.until(page, `id="act"`)
 	}
 	_, absent := os.Stat(m.cfg.Program + ".args")

@@ -60,8 +60,3 @@ func (s *Server) showKept(w http.ResponseWriter, r *http.Request) {
 	view := s.keptView(patience)
 	s.render(w, r, page{Template: "kept", Title: say("kept_title"), Body: view, Place: s.root() + "/kept", Live: 2 * liveQuick, Age: view.age})
 }
-
-func (s *Server) checkKept(w http.ResponseWriter, r *http.Request) {
-	s.kept.expire()
-	s.goBack(w, r)
-}

@@ -119,12 +119,25 @@ func (f *fake) InviteGuardian(_ context.Context, name string, old []string) (i i
 	return i, err
 }
 
+func (f *fake) Stored(context.Context) (overview.Stored, error) { return f.m.stored, nil }
+
+func (f *fake) Changes(_ context.Context, _ string, span time.Duration) (overview.Changes, error) {
+	return harmedBucket(span), nil
+}
+
+func (f *fake) Endpoint(context.Context) string { return f.m.endpoint() }
+
+func (f *fake) ResumeGateway(context.Context) (installed bool, _ error) { return false, nil }
+
 // machine is a Server on a port of its own, with a clock that the test moves.
 type machine struct {
 	*Server
 	t     testing.TB
 	url   string // ends with a slash
 	ahead atomic.Int64
+
+	stored   overview.Stored // in each vault
+	endpoint func() string   // of the gateway
 }
 
 func newMachine(t testing.TB, names []string, vaults ...*fake) *machine {
@@ -133,7 +146,7 @@ func newMachine(t testing.TB, names []string, vaults ...*fake) *machine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, byName := &machine{Server: s, t: t}, map[string]*fake{}
+	m, byName := &machine{Server: s, t: t, endpoint: func() string { return "" }}, map[string]*fake{}
 	for i, f := range vaults {
 		byName[names[i]], f.m = f, m
 	}

@@ -48,19 +48,14 @@ func (s *Server) showMail(w http.ResponseWriter, r *http.Request, g guarded) {
 }
 
 func mailMark(m visit.MemberMail) mark {
-	switch m.State {
-	case mailrpc.StateOn:
-		return mark{sound, say("mail_on")}
-	case mailrpc.StateCode:
-		return mark{watch, say("mail_code_sent")}
-	case mailrpc.StateLimited:
-		return mark{watch, say("mail_later")}
-	case mailrpc.StateFailing:
-		return mark{bad, say("mail_failing")}
-	case mailrpc.StateSilent:
-		return mark{still, say("operator_silent")}
+	known, ok := map[mailrpc.State]mark{
+		mailrpc.StateOn: {sound, say("mail_on")}, mailrpc.StateCode: {watch, say("mail_code_sent")}, mailrpc.StateLimited: {watch, say("mail_later")},
+		mailrpc.StateFailing: {bad, say("mail_failing")}, mailrpc.StateSilent: {still, say("operator_silent")},
+	}[m.State]
+	if !ok {
+		return mark{still, say("mail_off")}
 	}
-	return mark{still, say("mail_off")}
+	return known
 }
 
 // setMail takes a new address, or removes the address if it is empty.

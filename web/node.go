@@ -129,9 +129,13 @@ func (s *Server) showNode(w http.ResponseWriter, r *http.Request) {
 	s.render(w, r, page{Template: "node", Title: say("node_title"), Body: view, Place: s.root() + "/node", Live: 2 * liveQuick, Age: view.age})
 }
 
-func (s *Server) checkNode(w http.ResponseWriter, r *http.Request) {
+// expireNode includes the vaults, whose marks stand beside the network's verdict and depend on the same nodes.
+func (s *Server) expireNode() {
 	s.node.expire()
 	s.network.expire()
 	s.leaving.expire()
-	s.goBack(w, r)
+	names, _ := s.names() // the first page says why they cannot be read
+	for _, name := range names {
+		s.vault(name).changed()
+	}
 }

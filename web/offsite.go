@@ -79,12 +79,12 @@ func offsiteRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concer
 	switch plan := c.Plan(); { // a plain update ends none of these alarms
 	case plan.Has(health.ReadWholeCopy):
 		row.Next, row.Buttons = say("offsite_verify_next"), []link{v.button("offsite-read", "copy", c.Key)}
-	case plan.Has(health.VerifyCopy), c.Kind == health.OffsiteHarmed: // recalled facts have no plan
+	case plan.Has(health.VerifyCopy), c.Kind == health.OffsiteHarmed:
 		row.Next, row.Buttons = say("offsite_verify_next"), []link{v.button("offsite-verify", "copy", c.Key)}
 	case c.Kind == health.OffsiteFailing && f.Copies[i].Harmed:
 		row.Text, row.Buttons = say("offsite_alarm_gone", "address", address), []link{v.button("offsite")}
 		row = withPlan(v, row, plan)
-	case c.Kind != health.OffsiteRefused && len(plan) > 0 && plan[0].Kind != "":
+	case c.Kind != health.OffsiteRefused && len(withKinds(plan)) > 0:
 		row = withPlan(v, row, plan)
 	}
 	return []concern{row}
@@ -105,14 +105,13 @@ func withFriendsNames(plan remedy.Plan, copies []holdings.Copy) remedy.Plan {
 }
 
 func offsiteForm(*order) form {
-	noLocks := ask(inputCheck, "no-locks", "offsite_no_locks").optional()
-	noLocks.Folded = true
 	return form{Fields: []input{
 		ask(inputText, "address", "offsite_address").forFlag("ADDRESS"),
 		ask(inputText, "name", "offsite_name").optional(),
 		ask(inputText, "access-key", "offsite_access_key").forFlag("key-file").optional(),
 		ask(inputSecret, "secret-key", "offsite_secret_key").optional(),
-		ask(inputCheck, "sure", "offsite_sure").optional(), noLocks,
+		ask(inputCheck, "sure", "offsite_sure").optional(),
+		ask(inputCheck, "no-locks", "offsite_no_locks").optional().folded(),
 	}}
 }
 

@@ -45,7 +45,7 @@ func TestResumingGoesOnIfTheOldMachineIsRevokedAlready(t *testing.T) {
 		prints(`{"message_type":"setup","complete":true}`)+"esac")
 	page, form := "vault/shop/do/resume?run=1", url.Values{"paths": {m.cfg.Home.Dir}, "device": {"key2"}, "offer": {"1"}}
 	m.step(page, confirmation(m.step(page, form, "will never again")), "Your files are backed up")
-	m.ran("setup --yes --config=DIR/holdfast.toml --language=en --revoke=key2 --no-schedule --phrase-file=- -- DIR")
+	m.ran("setup --yes --config=DIR/holdfast.toml --language=en --revoke=key2 --phrase-file=- --no-schedule -- DIR")
 }
 
 func TestANodeThatLeftAVaultOutKeepsItsDisk(t *testing.T) {

@@ -3,7 +3,6 @@
 package web
 
 import (
-	"context"
 	"net/url"
 	"strings"
 	"testing"
@@ -28,7 +27,7 @@ func TestARefusedFormNamesItsFieldAndNoFlag(t *testing.T) {
 		{"do/alone?run=1", "", url.Values{"paths": {"/shop"}, "stores": {"disk"}}, []string{"alone_stores"}},
 	} {
 		m := newMachine(t, []string{"shop"}, healthy()).standIn(c.command)
-		m.askEndpoint = func(context.Context, string) string { return "http://127.0.0.1:9000" }
+		m.endpoint = func() string { return "http://127.0.0.1:9000" }
 		m.write("holdfast.toml", "[jobs.nightly]\npaths = ['/srv/shop']\nkeep = { daily = 7 }\n")
 		m.serve().step(c.page, c.form, "refused")
 		for tag, v := range m.voices {

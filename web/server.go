@@ -51,6 +51,10 @@ type library interface {
 	History(ctx context.Context, path string) (overview.History, error)
 	Restore(context.Context, overview.Restoring) (restore.Verdict, error)
 	InviteGuardian(ctx context.Context, name string, old []string) (invite.Invitation, error)
+	Stored(context.Context) (overview.Stored, error)
+	Changes(ctx context.Context, bucket string, span time.Duration) (overview.Changes, error)
+	Endpoint(context.Context) string
+	ResumeGateway(context.Context) (installed bool, err error)
 }
 
 // Server is the pages, and the work that they have started.
@@ -80,13 +84,8 @@ type Server struct {
 	askStore   func(vault string) situation.Store
 	askNetwork func(context.Context) (participantsView, error)
 	askLeaving func(context.Context) (leaving.Progress, error)
-	askChanges func(ctx context.Context, vault, bucket string, span time.Duration) (overview.Changes, error)
-	askStored  func(ctx context.Context, vault string) (overview.Stored, error)
 	listWards  func() ([]guardian.Guarded, error)
 	openWard   func(ident.CID) ward
-
-	askEndpoint   func(ctx context.Context, vault string) string
-	resumeGateway func(ctx context.Context, vault string) (installed bool, err error)
 
 	mu       sync.Mutex
 	language string // that was chosen
@@ -109,18 +108,6 @@ func New(cfg Config) (*Server, error) {
 
 		askNetwork: cfg.lookAtNetwork, listWards: store.List, guarding: map[ident.CID]*wardState{},
 		askStore: func(name string) situation.Store { return situation.OfProfile(cfg.Home, name) },
-		askStored: func(ctx context.Context, name string) (overview.Stored, error) {
-			return overview.Vault{Home: cfg.Home, Name: name}.Stored(ctx)
-		},
-		askChanges: func(ctx context.Context, name, bucket string, span time.Duration) (overview.Changes, error) {
-			return overview.Vault{Home: cfg.Home, Name: name}.Changes(ctx, bucket, span)
-		},
-		askEndpoint: func(ctx context.Context, name string) string {
-			return overview.Vault{Home: cfg.Home, Name: name}.Endpoint(ctx)
-		},
-		resumeGateway: func(ctx context.Context, name string) (bool, error) {
-			return overview.Vault{Home: cfg.Home, Name: name}.ResumeGateway(ctx)
-		},
 		openWard: func(id ident.CID) ward { return overview.Guarded{Home: cfg.Home, Store: store, Vault: id} },
 	}
 	var err error
@@ -174,9 +161,9 @@ func (s *Server) eachRoute(handle func(method, path string, h http.HandlerFunc))
 	handle("GET", "/assets/{name}", serveAsset)
 	handle("POST", "/language", s.switchLanguage)
 	handle("GET", "/node", s.showNode)
-	handle("POST", "/node/check", s.checkNode)
+	handle("POST", "/node/check", s.checking(s.expireNode))
 	handle("GET", "/kept", s.showKept)
-	handle("POST", "/kept/check", s.checkKept)
+	handle("POST", "/kept/check", s.checking(s.kept.expire))
 	handle("GET", "/vault/{vault}/{$}", s.inVault(s.showOverview))
 	handle("POST", "/vault/{vault}/check", s.inVault(s.checkAgain))
 	handle("GET", "/vault/{vault}/snapshots", s.inVault(s.showSnapshots))
@@ -199,7 +186,7 @@ func (s *Server) eachRoute(handle func(method, path string, h http.HandlerFunc))
 	handle("GET", "/start", s.showStart)
 	handle("GET", "/guard", s.showGuardian)
 	handle("POST", "/guard", s.acceptInvitation)
-	handle("POST", "/guard/check", s.checkWards)
+	handle("POST", "/guard/check", s.checking(s.expireWards))
 	handle("GET", "/guard/{vault}/{$}", s.inWard(s.showDocket))
 	handle("POST", "/guard/{vault}/{$}", s.inWard(s.decide))
 	handle("POST", "/guard/{vault}/check", s.inWard(s.checkWard))

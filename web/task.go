@@ -118,7 +118,9 @@ func (s *Server) outcomeOf(t *task) *taskView {
 		return view
 	}
 	if t.vault == nil {
-		view.outcome = view.beside(s.headlines()...)
+		for _, one := range s.subjects() {
+			view.outcome = view.beside(one.headline)
+		}
 	} else {
 		v := s.vault(t.vault.name) // a move gives the name to another vault
 		view.outcome = view.beside(s.verdictOf(v, s.know(v)))

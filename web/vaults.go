@@ -98,8 +98,9 @@ func (s *Server) know(v *vaultState) knowledge {
 		a = v.facts.ask(s, q, 0)
 	}
 	k := knowledge{Facts: a.Value, Have: a.Have, Outdated: a.Outdated, Busy: a.Busy, Err: a.Err}
-	age := s.now().Sub(k.At)
-	if k.Current = a.Have && a.Err == nil && age >= 0 && age < currentFor; !a.Have {
+	a.At = k.At // when the holders have answered
+	k.Current = a.isCurrent(s.now())
+	if !a.Have {
 		k.Facts, k.Have = v.recalled()
 	}
 	return k

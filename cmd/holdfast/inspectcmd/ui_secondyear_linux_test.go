@@ -44,6 +44,8 @@ func TestTheSecondYearInABrowser(t *testing.T) {
 	owner.setsUp(form{"retention": "0", "cooling-off": "0"})
 	text, err := os.ReadFile(filepath.Join(owner.home, "kit", "Shop-kit.txt"))
 	s.must(err)
+	// In this vault only the owner changes the operators.
+	owner.runs(0, "vault", "change", "--absent-after", "0", "--yes", "--phrase-file", filepath.Join(owner.home, "kit", "Shop-kit.txt"))
 	s.must(os.RemoveAll(filepath.Join(owner.home, "kit")))
 	s.retold = false
 	kit := form{"kit": string(text)}
