@@ -68,15 +68,13 @@ func showNews(a *cli.App, s *vault.Session, list []news.News) {
 		})
 	}
 	for i, line := range lines {
-		if a.JSON {
-			a.EmitErr(MessageOf(line.News))
-			continue
-		}
-		if i == mostNews {
-			cli.Writef(a.Err, "news: and %d more\n", len(lines)-mostNews)
-			break
-		}
-		a.Tell("news: " + a.Sprintf("%v", line.Text))
+		a.ReportErr(MessageOf(line.News), func() {
+			if i < mostNews {
+				a.Tell("news: " + a.Sprintf("%v", line.Text))
+			} else if i == mostNews {
+				cli.Writef(a.Err, "news: and %d more\n", len(lines)-mostNews)
+			}
+		})
 	}
 }
 

@@ -305,8 +305,8 @@ func (ch *jobChange) print(m messages.ConfigChange) {
 	for _, dir := range m.Excluded {
 		ch.a.Say("the backups leave out holdfast's own %s", cli.FileName(dir))
 	}
-	if !ch.a.JSON && m.Oldest != nil {
-		ch.a.Printf("the new rules let %s expire; the oldest that they keep is from %s\n",
+	if m.Oldest != nil {
+		ch.a.Annotatef("the new rules let %s expire; the oldest that they keep is from %s\n",
 			prose.Plural(m.Expiring, "snapshot"), typed.FormatTime(time.Time(*m.Oldest)))
 	}
 	ch.a.Report(m, func() {

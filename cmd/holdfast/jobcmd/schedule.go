@@ -59,13 +59,7 @@ func listJobs(a *cli.App, all []jobs.State) {
 	if len(all) == 0 {
 		a.Say("no job has run or is installed on this machine; next: %v", remedy.Command{"schedule", "install"})
 	}
-	if !a.JSON {
-		announce.PrintJobs(a, all)
-		return
-	}
-	for _, s := range all {
-		a.Emit(announce.JobMessageOf(s))
-	}
+	a.ReportEach(all, announce.JobMessageOf, func() { announce.PrintJobs(a, all) })
 }
 
 // timerMessage is printed by schedule list for each timer of watch install and drill install.
