@@ -61,7 +61,7 @@ func (o *loneOwner) looksAround() {
 	o.types("diff latest latest", "")
 	o.types("status", "vault shop")
 	o.types("whatif", "disk=FOLDER")
-	o.types("whatif --lose disk=nowhere", "no disk")
+	o.types("whatif --lose disk=nowhere", "nothing that stores this vault has that name")
 	o.types("whatif --lose machine=this", "3 snapshots")
 	o.types("check --read-data", "every byte is there")
 	o.types("check --audit", "every byte is there")

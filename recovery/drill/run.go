@@ -120,7 +120,7 @@ func (d Drill) enter(ctx context.Context, log *drillbook.Log, kind ledger.DrillK
 var ErrNotEntered error = failure.WorkError{Work: "a later status, watch or drill enters it"}
 
 // Update changes a log and enters it into the ledger. Change is called once, with the members' time
-// if they answer. The error is its own, or ErrNotEntered.
+// if they answer. The error is its own, or ErrNotEntered with its cause.
 func (d Drill) Update(ctx context.Context, log *drillbook.Log, change func(now time.Time) error) error {
 	o := d.Options.WithDefaults()
 	o.Reads, o.Warn = true, nil // the drill has given the same warnings

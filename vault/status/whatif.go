@@ -24,7 +24,7 @@ import (
 
 // What can be wrong with the name of a party.
 var (
-	ErrNoParty     = errors.New("no operator or disk of this vault has that name")
+	ErrNoParty     = errors.New("nothing that stores this vault has that name")
 	ErrManyParties = errors.New("the name is ambiguous")
 )
 
