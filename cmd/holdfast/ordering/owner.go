@@ -56,12 +56,10 @@ func WithWords(a *cli.App, words seal.Entropy, kitFile string, yes bool) *atonce
 // Request is for a command that has opened a vault, or has called RestartOld. KitFile is as typed, or empty.
 func Request(a *cli.App, kitFile string) atonce.Request {
 	store, _ := thisstore.Of(a) // the command has found the home folder
-	r := atonce.Request{
-		Store: store, KitFile: kitFile, Explain: Explain, Events: func(e atonce.Event) { show(a, e) },
+	return atonce.Request{
+		Store: store, KitFile: kitFile, WantsAdvice: a.ShowsStatus(), Explain: Explain, Events: func(e atonce.Event) { show(a, e) },
 		Measuring: func(ctx context.Context) context.Context { return progress.WithSteps(ctx, a) },
 	}
-	a.Annotate(func() { r.WantsAdvice = !a.Quiet })
-	return r
 }
 
 // RestartOld stops seats that an older program runs. Their next use starts them again.
