@@ -127,7 +127,8 @@ func (m *machine) become(f *fake, facts overview.Facts) verdictView {
 	f.changed.Store(&facts)
 	v := m.vault("shop")
 	v.facts.expire()
-	for v.facts.ask(m.Server, question[overview.Facts]{every: checkEvery, work: v.Gather}, time.Minute).Outdated {
+	for isOutdated := true; isOutdated; {
+		isOutdated = v.facts.ask(m.Server, question[overview.Facts]{every: checkEvery, work: v.Gather}, time.Minute).Outdated
 	}
 	return m.verdictOf(v, m.know(v))
 }
