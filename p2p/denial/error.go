@@ -29,6 +29,14 @@ func Wrap(kind, cause error) error {
 	return both
 }
 
+// Of names the operator whose node has failed. A refusal gets the words of Reason.
+func Of(operator string, err error) error {
+	if reason := Reason(err); reason != "" {
+		return reworded{operator + ": " + reason, err}
+	}
+	return fmt.Errorf("%s: %w", operator, err)
+}
+
 type reworded struct {
 	text string
 	err  error

@@ -37,7 +37,7 @@ func TooFew[T any](answers []Answer[T], have, need int) error {
 	var said error
 	for _, a := range answers {
 		if a.Err != nil {
-			said = errors.Join(said, fmt.Errorf("%s: %w", a.Member.Name, a.Err))
+			said = errors.Join(said, denial.Of(a.Member.Name, a.Err))
 		}
 	}
 	r := RefusedError{error: denial.Wrap(ErrNoQuorum, fmt.Errorf("%d of the %d needed agreed: %w", have, need, said)), firmly: firmRefusals(answers)}
