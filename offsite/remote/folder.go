@@ -19,6 +19,7 @@ import (
 
 	"holdfast/internal/syncmap"
 	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/directio"
 	"holdfast/internal/system/linkguard"
 )
 
@@ -68,7 +69,7 @@ func (f *folder) Put(ctx context.Context, name string, content []byte, lockUntil
 	part := path.Join(partFolder, rand.Text())
 	err := cmp.Or(ctx.Err(), f.makeFolder(partFolder), f.makeFolder(path.Dir(name)))
 	if err == nil {
-		err = f.write(part, f.throttle.reader(ctx, content))
+		err = f.write(part, f.throttle.reader(ctx, content), len(content))
 	}
 	if err == nil {
 		err = atomicfile.RenameIn(f.root, part, name)
@@ -80,13 +81,21 @@ func (f *folder) Put(ctx context.Context, name string, content []byte, lockUntil
 	return Version{Name: name, Size: int64(len(content))}, f.flush(path.Dir(name))
 }
 
-func (f *folder) write(name string, content io.Reader) error {
+// leastDirect is the size from which a file is written past the page cache. A copy is not read again soon.
+const leastDirect = 1 << 20
+
+func (f *folder) write(name string, content io.Reader, size int) error {
 	file, err := f.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(file, content)
-	return cmp.Or(err, file.Sync(), file.Close())
+	if size < leastDirect {
+		_, err = io.Copy(file, content)
+		return cmp.Or(err, file.Sync(), file.Close())
+	}
+	direct := directio.NewWriter(file, 2)
+	_, err = io.Copy(direct, content)
+	return cmp.Or(err, direct.Finish(), file.Sync(), file.Close())
 }
 
 // makeFolder returns when a folder and those above it will survive a crash.
