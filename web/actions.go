@@ -12,6 +12,7 @@ func actions() []action {
 		{Name: "offsite-run", Tab: "overview", Do: runs("offsite_updated", "offsite", "run")},
 		{Name: "offsite-verify", Tab: "overview", Do: verifyOffsite("--verify")},
 		{Name: "offsite-read", Tab: "overview", Do: verifyOffsite("--read-all")},
+		{Name: "undelete", Tab: "snapshots", Form: undeleteForm, Do: undelete},
 		{Name: "unplug", Do: stopStore},
 		{Name: "keep-copy", Template: "friend", Form: friendForm, Preview: previewFriendsCopy, Do: keepFriendsCopy},
 		{Name: "keep-line", Template: "friend", Form: newLineForm, Do: makeNewLine},

@@ -22,6 +22,7 @@ type snapshotsView struct {
 	Snapshots paged[snapshotRow]
 	Outdated  string // why newer ones may be missing
 	Buckets   string // their URL, if the vault has some
+	Deleted   string // the URL of the deleted files
 }
 
 type searchForm struct{ Action, Snapshot, Path, Query string }
@@ -198,6 +199,7 @@ func (s *Server) showSnapshots(w http.ResponseWriter, r *http.Request, v *vaultS
 	}
 	p := vaultPage(v, "snapshots", "snapshots", snapshotsView{
 		searchForm{Action: v.url + "/files"}, pageOf(r, "skip", pageRows, all, func(e tree.Entry) snapshotRow { return v.snapshotRow(e.Snapshot, "/") }), causeOf(v.tree.peek().Err), buckets,
+		v.url + "/deleted",
 	})
 	p.Live, p.Age = liveSlow, v.tree.peek().age(v.url, s.now())
 	s.render(w, r, p)

@@ -31,6 +31,7 @@ type vaultState struct {
 	loss    slot[overview.Loss]
 	tree    slot[*tree.Tree]
 	history slot[overview.History]
+	deleted slot[overview.Deleted]
 	stored  slot[overview.Stored]
 	changes slot[overview.Changes]
 }
@@ -119,6 +120,7 @@ func (v *vaultState) changed() {
 	v.loss.expire()
 	v.tree.expire()
 	v.history.expire()
+	v.deleted.expire()
 	v.stored.expire()
 	v.changes.expire()
 }

@@ -22,7 +22,6 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/restore"
 	"holdfast/vault/status"
-	"holdfast/vault/view/past"
 	"holdfast/vault/view/tree"
 )
 
@@ -112,42 +111,6 @@ func (v Vault) Tree(ctx context.Context) (*tree.Tree, error) {
 		}
 		return s.Serve(ctx, catalog.Filter{})
 	}})
-}
-
-// History is the versions of a path, oldest first.
-type History struct {
-	Versions []*past.Version
-	Unread   error // why some may be missing
-}
-
-// History lists the versions of a clean, absolute path.
-func (v Vault) History(ctx context.Context, path string) (h History, err error) {
-	s, _, err := v.synced(ctx, local.Options{Reads: true})
-	if err != nil {
-		return h, err
-	}
-	defer s.Close()
-	if err := s.Replica.CheckRead(); err != nil {
-		return h, err
-	}
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{})
-	if err != nil {
-		return h, err
-	}
-	var open []catalog.Snapshot
-	for _, snap := range catalog.InOrder(all) {
-		if h.Unread = cmp.Or(h.Unread, snap.Closed); snap.Open {
-			open = append(open, snap)
-		}
-	}
-	s.Catalog.Examiner().Mark(ctx, open)
-	h.Versions = past.Reader{
-		Failed: func(_ catalog.Snapshot, _ string, err error) { h.Unread = cmp.Or(h.Unread, err) },
-		Open: func(ctx context.Context, snap catalog.Snapshot) (past.Data, error) {
-			return s.Catalog.Read(ctx, snap, nil)
-		},
-	}.History(ctx, open, path, false)
-	return h, context.Cause(ctx)
 }
 
 // Restoring says what Restore brings back, and where.

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/vault/catalog"
 	"holdfast/vault/view/past"
 )
 
@@ -24,6 +25,8 @@ type deletedMessage struct {
 	GoneIn       string   `json:"gone_in"`                // the first snapshot that shows its deletion
 	GoneTime     cli.Time `json:"gone_time,omitzero"`     // of that snapshot
 	Hostname     string   `json:"hostname"`
+
+	Flaws []catalog.FlawKind `json:"flaws,omitempty"` // of that snapshot at this path: loss, missing_disk or torn_database
 }
 
 func (deletedMessage) MessageType() string { return "deleted_file" }
@@ -39,6 +42,7 @@ func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
 	if err != nil {
 		return err
 	}
+	q.examiner().Mark(ctx, all)
 	gone := q.reader.Deleted(ctx, all, since, f.query)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -47,6 +51,7 @@ func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
 		slices.SortStableFunc(gone, func(a, b past.Gone) int { return b.By.When().Compare(a.By.When()) })
 	}
 	q.Buffered(func() { q.printGone(gone, f.style) })
+	q.warnOfFlawed(ctx, gone)
 	q.Record(findSummaryMessage{Hits: len(gone), Snapshots: len(all), Complete: q.isComplete()})
 	switch {
 	case len(gone) == 0:
@@ -66,6 +71,7 @@ func (q *inquiry) printGone(gone []past.Gone, style nodeStyle) {
 		return deletedMessage{
 			placedEntry: placedEntry{cli.PathOf(g.Path), entryOf(q.App, g.Node)}, Hostname: g.Last.Info.Host,
 			Snapshot: g.Last.ID(), SnapshotTime: cli.Time(g.Last.When()), GoneIn: g.By.ID(), GoneTime: cli.Time(g.By.When()),
+			Flaws: g.Last.FlawKinds(g.Path),
 		}
 	}
 	q.ReportEach(gone, messageOf, func() {
@@ -74,6 +80,15 @@ func (q *inquiry) printGone(gone []past.Gone, style nodeStyle) {
 			printEntry(q.App, g.Last.ID()[:8]+":"+g.Path, g.Node, style)
 		}
 	})
+}
+
+// warnOfFlawed says where a last version may be of no use, such as after an attack.
+func (q *inquiry) warnOfFlawed(ctx context.Context, gone []past.Gone) {
+	p := matchPrinter{App: q.App}
+	for _, g := range gone {
+		p.noteFlaws(g.Last, g.Path)
+	}
+	p.warnOfFlaws(ctx, q.examiner())
 }
 
 // withTarget returns the typed command with the flag that writes the files.

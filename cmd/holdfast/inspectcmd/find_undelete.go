@@ -25,7 +25,7 @@ func checkNewFolder(target string) error {
 	if target == "" || restore.EmptyFolder(target) {
 		return nil
 	}
-	return exit.WithHint(errors.New("--target must be a new or empty folder"), exit.Usage, "name another folder, and copy from there what you need")
+	return exit.BadValue("target", errors.New("give a new or empty folder, and copy from there what you need"))
 }
 
 // writeGone restores each file from the snapshot that has its last version.

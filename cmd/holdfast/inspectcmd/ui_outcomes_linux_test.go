@@ -122,6 +122,25 @@ func TestTheWayBackCoversAllThatAnAttackHasTouched(t *testing.T) {
 	}
 }
 
+func TestDeletedFilesAreListedAndRestored(t *testing.T) {
+	effort.Slow(t)
+	s := shoptest.New(t)
+	s.Backup("till", "prices", []byte("bread"))
+	s.Backup("till", "orders", []byte("rolls"))
+	s.Must(os.Remove(s.Path("till", "prices")))
+	s.Backup("till", "orders", []byte("more rolls"))
+
+	b := open(s)
+	defer b.stop()
+	b.until("snapshots", `/deleted">Deleted files`)
+	b.ask(b.until("deleted", `(?s)href="([^"]+)">Restore them all.*till/prices</bdi>`), url.Values{"target": {s.Path("back")}})
+	back := s.Path("back", snapshot.PathIn(s.Path("till", "prices")))
+	eventually(s, func() (bool, string) {
+		text, err := os.ReadFile(back)
+		return string(text) == "bread", fmt.Sprint(err)
+	})
+}
+
 func TestAnOperatorSeesThatAShopHasStoppedBackingUp(t *testing.T) {
 	effort.Slow(t)
 	var ahead atomic.Int64
