@@ -62,6 +62,7 @@ func TestViewsInABrowser(t *testing.T) {
 		{"people", "shop/people", "Anna"}, {"jobs", "shop/jobs", "photos"}, {"pins", "shop/buckets", "invoices"},
 		{"changes", "shop/changes?bucket=photos", "export"},
 		{"snapshots", "shop/snapshots", "nightly"}, {"snapshots-empty", "new/snapshots", "no snapshots"}, {"files", "shop/files" + f.in("/shop"), "prices"},
+		{"deleted", "shop/deleted", "Restore them all"},
 		{"search", "shop/files?q=pri", "prices"}, {"versions", "shop/versions" + f.in("/shop/prices.csv"), "Version <"}, {"restore", "shop/restore" + f.in("/shop"), "must not exist"},
 		{"restored", "shop/restore", "are restored"},
 	} {

@@ -98,6 +98,14 @@ func (f *fake) Tree(ctx context.Context) (*tree.Tree, error) {
 	return tree.New(ctx, tree.Config{Connect: connect, Warn: func(string) {}, Failed: func(error) {}})
 }
 
+func (f *fake) Deleted(context.Context, time.Time) (d overview.Deleted, _ error) {
+	for i := 1; i < min(len(f.stored.All), 3); i++ {
+		n := f.stored.File("v", "gone")
+		d.Files = append(d.Files, past.Gone{Path: "/shop/" + strings.Repeat("old-", i) + "prices.csv", Node: &n, Last: &f.stored.All[i-1], By: &f.stored.All[i]})
+	}
+	return d, nil
+}
+
 func (f *fake) History(_ context.Context, path string) (h overview.History, _ error) {
 	for i := range min(len(f.stored.All), 3) {
 		s, n := &f.stored.All[i], f.stored.File("v", strings.Repeat("a", 4000*(i+1)))

@@ -49,6 +49,7 @@ type library interface {
 	WhatIf(ctx context.Context, operators []string) (overview.Loss, error)
 	Tree(context.Context) (*tree.Tree, error)
 	History(ctx context.Context, path string) (overview.History, error)
+	Deleted(ctx context.Context, since time.Time) (overview.Deleted, error)
 	Restore(context.Context, overview.Restoring) (restore.Verdict, error)
 	InviteGuardian(ctx context.Context, name string, old []string) (invite.Invitation, error)
 	Stored(context.Context) (overview.Stored, error)

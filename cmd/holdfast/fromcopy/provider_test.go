@@ -15,7 +15,7 @@ func TestUnfitKeysHaveHintsOfTheirOwn(t *testing.T) {
 		remote.ErrSession: hintSession,
 		errors.Join(remote.ErrRefused, remote.ErrMasterKey): hintMasterKey,
 	} {
-		if got := ExplainProvider(err); got != exit.WithHint(err, exit.NoRight, hint) {
+		if got := exit.Explain(ExplainProvider(err)); got.Exit != exit.NoRight || got.Hint.String() != hint {
 			t.Errorf("%v: %#v", err, got)
 		}
 	}
