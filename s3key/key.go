@@ -7,12 +7,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"holdfast/internal/lazy"
 )
 
 // ErrInvalid says that no derived key can have this parent, these limits or this ID.
@@ -54,9 +55,9 @@ type Limits struct {
 }
 
 var (
-	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
-	parentID   = regexp.MustCompile(`^[A-Za-z0-9._@+-]{3,128}$`)
-	derivedID  = regexp.MustCompile(`^(.+)\.([rlwd]+)\.([0-9]{1,11})\.([0-9]{1,11})\.([A-Za-z0-9_-]+)$`)
+	bucketName = lazy.Regexp(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+	parentID   = lazy.Regexp(`^[A-Za-z0-9._@+-]{3,128}$`)
+	derivedID  = lazy.Regexp(`^(.+)\.([rlwd]+)\.([0-9]{1,11})\.([0-9]{1,11})\.([A-Za-z0-9_-]+)$`)
 )
 
 // Derive returns the key that has these limits. The parent must not be a derived key. The error is [ErrInvalid].
@@ -80,7 +81,7 @@ func Derive(parent Key, l Limits) (Key, error) {
 // Parse returns what the ID of a derived key says, and accepts only the spelling that [Derive] gives.
 // The ID alone proves nothing. The error is [ErrInvalid].
 func Parse(id string) (parent string, l Limits, err error) {
-	if m := derivedID.FindStringSubmatch(id[:min(len(id), maxID)]); m != nil {
+	if m := derivedID().FindStringSubmatch(id[:min(len(id), maxID)]); m != nil {
 		for _, letter := range m[2] {
 			l.Rights |= 1 << strings.IndexRune(letters, letter)
 		}
@@ -100,7 +101,7 @@ func Parse(id string) (parent string, l Limits, err error) {
 // Split checks BUCKET/PREFIX/, and returns its two parts. The error is [ErrInvalid].
 func Split(place string) (bucket, prefix string, err error) {
 	bucket, prefix, _ = strings.Cut(place, "/")
-	if !bucketName.MatchString(bucket) || !strings.HasSuffix(prefix, "/") ||
+	if !bucketName().MatchString(bucket) || !strings.HasSuffix(prefix, "/") ||
 		!utf8.ValidString(prefix) || strings.ContainsFunc(prefix, unicode.IsControl) {
 		return "", "", fmt.Errorf("%w: %.100q must be a bucket and a prefix that ends in a slash, as in shops/12/", ErrInvalid, place)
 	}
@@ -122,15 +123,15 @@ func (l Limits) id(parent string) (string, error) {
 	id := fmt.Sprintf("%s.%s.%d.%d.%s", parent, rights, issued, end, base64.RawURLEncoding.EncodeToString([]byte(place)))
 	var fault string
 	switch {
-	case derivedID.MatchString(parent):
+	case derivedID().MatchString(parent):
 		fault = "its parent is a derived key itself"
-	case !parentID.MatchString(parent):
+	case !parentID().MatchString(parent):
 		fault = "the parent's ID must have 3 to 128 ASCII letters, digits and . _ - @ +"
 	case bucket != l.Bucket:
 		fault = "a bucket's name has no slash"
 	case l.Rights == 0 || l.Rights&^All != 0:
 		fault = "its rights must be among read, list, write and delete"
-	case end <= issued || l.End.Sub(l.Issued) > MaxLife || !derivedID.MatchString(id):
+	case end <= issued || l.End.Sub(l.Issued) > MaxLife || !derivedID().MatchString(id):
 		fault = "it must end after it is issued, and within ten years"
 	case len(id) > maxID:
 		fault = fmt.Sprintf("its ID would have more than %d characters; use a shorter prefix than %.40q", maxID, place)

@@ -4,10 +4,10 @@ import (
 	"crypto/sha256"
 	_ "embed"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"holdfast/internal/errkind"
+	"holdfast/internal/lazy"
 )
 
 // phraseWords is how many words write 256 bits of entropy and 8 of checksum, 11
@@ -39,7 +39,7 @@ func (e Entropy) Phrase() string {
 const maxPhrase = 64 << 10
 
 // hyphens are those that part a word at the end of a line.
-var hyphens = regexp.MustCompile(`-[ \t]*\r?\n[ \t]*`)
+var hyphens = lazy.Regexp(`-[ \t]*\r?\n[ \t]*`)
 
 // ParsePhrase reads 24 words as people write them down: with numbers, commas or line ends
 // between them, in columns, below a title, in capital letters, or of each word its first
@@ -52,7 +52,7 @@ func ParsePhrase(text string) (Entropy, error) {
 	}
 	words := wordsOf(text)
 	found := map[Entropy]bool{}
-	for _, r := range append(readings(words), readings(wordsOf(hyphens.ReplaceAllString(text, "")))...) {
+	for _, r := range append(readings(words), readings(wordsOf(hyphens().ReplaceAllString(text, "")))...) {
 		if e, ok := r.entropy(); ok {
 			found[e] = true
 		}

@@ -1,12 +1,12 @@
 package seal
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 )
 
@@ -24,7 +24,7 @@ type words []word
 
 // cells are the parts of a text that stand for themselves: a line, or a part of one up to a
 // colon, a bar or a tab.
-var cells = regexp.MustCompile(`[^\n\t|:=>]+[\n\t|:=>]?`)
+var cells = lazy.Regexp(`[^\n\t|:=>]+[\n\t|:=>]?`)
 
 // wordsOf splits a text at everything that is no letter.
 func wordsOf(text string) words {
@@ -32,7 +32,7 @@ func wordsOf(text string) words {
 	var out words
 	label := 0 // the number before the colon, bar or tab that ended the last cell
 	apart := false
-	for _, line := range cells.FindAllString(strings.ToLower(typed.Plain(text)), -1) {
+	for _, line := range cells().FindAllString(strings.ToLower(typed.Plain(text)), -1) {
 		number, begin := label, len(out)
 		for _, part := range parts(line) {
 			if n, err := strconv.Atoi(part); err == nil {

@@ -1,12 +1,12 @@
 package snapshot
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/visible"
 )
 
@@ -20,14 +20,14 @@ func isAmbiguous(element string) bool {
 func (p *pattern) hasReadings(element string) bool { return p.asShown && isAmbiguous(element) }
 
 // quotingSet is a set such as [*], which is how a pattern names a wildcard as a character.
-var quotingSet = regexp.MustCompile(`\[[^\]]*[*?\[]`)
+var quotingSet = lazy.Regexp(`\[[^\]]*[*?\[]`)
 
 // plainBrackets makes the brackets of an element stand for themselves.
 func plainBrackets(e string) string {
 	if !strings.Contains(e, "[") {
 		return e
 	}
-	if quotingSet.MatchString(e) {
+	if quotingSet().MatchString(e) {
 		return caretSets(e)
 	}
 	var out []byte

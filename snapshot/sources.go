@@ -3,9 +3,9 @@ package snapshot
 import (
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"holdfast/internal/lazy"
 	"holdfast/snapshot/treepath"
 )
 
@@ -33,7 +33,7 @@ func Elements(abs string) []string {
 var volumeName = strings.NewReplacer(":", "", `\`, "_", "/", "_")
 
 // windowsVolume matches a drive or a share at the start of a Windows path.
-var windowsVolume = regexp.MustCompile(`^([A-Za-z]:|\\\\(\.\\(?i:UNC)\\)?[^\\]+\\[^\\]+)`)
+var windowsVolume = lazy.Regexp(`^([A-Za-z]:|\\\\(\.\\(?i:UNC)\\)?[^\\]+\\[^\\]+)`)
 
 // cutVolume splits an absolute path of any system into its volume and the rest, with slashes.
 func cutVolume(path string) (volume, rest string) {
@@ -42,7 +42,7 @@ func cutVolume(path string) (volume, rest string) {
 		return "", path
 	}
 	if volume == "" {
-		volume = windowsVolume.FindString(path)
+		volume = windowsVolume().FindString(path)
 	}
 	return volume, strings.ReplaceAll(path[len(volume):], `\`, "/")
 }

@@ -15,11 +15,11 @@ import (
 var ErrSpelling = errors.New("several names look the same")
 
 // FromWindows reports whether the snapshot's sources are paths of Windows, where case does not matter.
-func (s Snapshot) FromWindows() bool { return len(s.Paths) > 0 && windowsVolume.Match(s.Paths[0]) }
+func (s Snapshot) FromWindows() bool { return len(s.Paths) > 0 && windowsVolume().Match(s.Paths[0]) }
 
 // IsAbsolute reports whether a path begins at a root, on any system: with a slash, a drive or a share.
 func IsAbsolute(path string) bool {
-	rest := path[len(windowsVolume.FindString(path)):]
+	rest := path[len(windowsVolume().FindString(path)):]
 	return strings.HasPrefix(rest, "/") || rest != path && (rest == "" || rest[0] == '\\')
 }
 

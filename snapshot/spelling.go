@@ -12,7 +12,7 @@ import (
 // FoldPath returns the form in which a recorded path is compared. It changes only Windows paths, on any system.
 // The folders of a share keep their case, since its server may tell them apart by it.
 func FoldPath(path string) string {
-	volume := windowsVolume.FindString(path)
+	volume := windowsVolume().FindString(path)
 	if len(volume) == len("C:") {
 		return lower(path)
 	}

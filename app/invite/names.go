@@ -2,7 +2,6 @@ package invite
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,6 +9,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 	"holdfast/vault/guardian"
 )
@@ -26,7 +26,7 @@ func vaultName(name string) string {
 func (a Announced) shown() string { return cmp.Or(a.Name, a.Vault.String()) }
 
 // endsLikeID matches the names that nameFor and the store make, which no sender may take in advance.
-var endsLikeID = regexp.MustCompile(`(?i)-[0-9a-f]{8}$`)
+var endsLikeID = lazy.Regexp(`(?i)-[0-9a-f]{8}$`)
 
 // nameFor adds the beginning of a vault's ID to a name that could be taken for another vault of this machine.
 // It returns none if the store is to keep its name, or to make one.
@@ -35,7 +35,7 @@ func (m Machine) nameFor(name string, vault ident.CID) string {
 	if name == "" || slices.ContainsFunc(guarded, func(g guardian.Guarded) bool { return g.Vault == vault }) {
 		return ""
 	}
-	taken := endsLikeID.MatchString(name) || slices.ContainsFunc(guarded, func(g guardian.Guarded) bool { return alike(g.Name, name) })
+	taken := endsLikeID().MatchString(name) || slices.ContainsFunc(guarded, func(g guardian.Guarded) bool { return alike(g.Name, name) })
 	own, _ := m.Home.Names()
 	found, _ := m.Home.Find(name) // also by the beginning of an ID
 	for _, other := range own {

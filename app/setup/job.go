@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/subpath"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
@@ -46,11 +46,11 @@ func Split(all []jobs.Job, paths []string) (names, rest []string) {
 	return names, rest
 }
 
-var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
+var notInNames = lazy.Regexp(`[^a-z0-9]+`)
 
 // NameAfter returns a name for a vault or a job that resembles the last part of a path, and is not taken.
 func NameAfter(path string, taken func(string) bool) string {
-	stem := notInNames.ReplaceAllString(strings.ToLower(filepath.Base(path)), "-")
+	stem := notInNames().ReplaceAllString(strings.ToLower(filepath.Base(path)), "-")
 	stem = cmp.Or(strings.Trim(stem[:min(len(stem), 40)], "-"), "files")
 	name := stem
 	for n := 2; taken(name); n++ {

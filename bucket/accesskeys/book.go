@@ -2,11 +2,11 @@ package accesskeys
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 )
 
@@ -25,7 +25,7 @@ const (
 const maxRecord = 1 << 10
 
 // recordForm allows kinds that a later release may add. They are kept, and mean nothing.
-var recordForm = regexp.MustCompile(`^[A-Za-z0-9._@+-]+ [0-9a-f]{32} [a-z]+ \PC.*$`)
+var recordForm = lazy.Regexp(`^[A-Za-z0-9._@+-]+ [0-9a-f]{32} [a-z]+ \PC.*$`)
 
 // Book is a set of records, each a line "ID FINGERPRINT KIND DETAIL" without any secret. It never changes.
 // The zero value is empty.
@@ -38,7 +38,7 @@ func NewBook(records ...string) Book {
 	return Book{slices.Compact(records)}
 }
 
-func isRecord(line string) bool { return len(line) <= maxRecord && recordForm.MatchString(line) }
+func isRecord(line string) bool { return len(line) <= maxRecord && recordForm().MatchString(line) }
 
 // ParseBook reads what Text has returned.
 func ParseBook(p []byte) (Book, error) {

@@ -4,9 +4,10 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // Why a key is refused or not found.
@@ -86,8 +87,8 @@ func (k *Key) owns(b Bucket) bool { return k.CreateBuckets && b.Owner == k.Name 
 
 // Names stand in ACL headers, and IDs in credentials, so neither may have their separators.
 var (
-	keyName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._@$+-]*$`)
-	keyID   = regexp.MustCompile(`^[A-Za-z0-9._@+-]+$`)
+	keyName = lazy.Regexp(`^[\pL\pN][\pL\pM\pN._@$+-]*$`)
+	keyID   = lazy.Regexp(`^[A-Za-z0-9._@+-]+$`)
 )
 
 const maxField = 128 // bytes of a name, an ID or a secret
@@ -95,9 +96,9 @@ const maxField = 128 // bytes of a name, an ID or a secret
 // check never quotes the secret.
 func (k *Key) check() error {
 	switch {
-	case len(k.Name) > maxField || !keyName.MatchString(k.Name):
+	case len(k.Name) > maxField || !keyName().MatchString(k.Name):
 		return fmt.Errorf("%w name %.60q: use up to %d letters, digits and . _ - @ + $, and begin with a letter or digit", ErrInvalid, k.Name, maxField)
-	case len(k.ID) < 3 || len(k.ID) > maxField || !keyID.MatchString(k.ID):
+	case len(k.ID) < 3 || len(k.ID) > maxField || !keyID().MatchString(k.ID):
 		return fmt.Errorf("%w ID of the key %s: use 3 to %d ASCII letters, digits and . _ - @ +", ErrInvalid, k.Name, maxField)
 	case len(k.Secret) < 8 || len(k.Secret) > maxField || !isText(k.Secret) || k.Secret != strings.TrimSpace(k.Secret):
 		return fmt.Errorf("%w secret of the key %s: use 8 to %d characters on one line, with no space around them", ErrInvalid, k.Name, maxField)

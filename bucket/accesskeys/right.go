@@ -3,11 +3,12 @@ package accesskeys
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"holdfast/internal/lazy"
 )
 
 // Actions is a set of actions. None implies another.
@@ -66,7 +67,7 @@ type Right struct {
 
 const maxPrefix = 1024
 
-var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+var bucketName = lazy.Regexp(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 
 // ParseRight reads ACTIONS[:BUCKET[/PREFIX]], such as read,write:photos/2026/. The bucket * stands for
 // all, and is the default. The error is ErrInvalid.
@@ -97,7 +98,7 @@ func (r Right) check() error {
 	switch {
 	case r.Actions == 0 || r.Actions&^All != 0:
 		return errors.New("it needs at least one known action")
-	case r.Bucket != "" && !bucketName.MatchString(r.Bucket):
+	case r.Bucket != "" && !bucketName().MatchString(r.Bucket):
 		return errors.New("a bucket's name has 3 to 63 lower-case letters, digits, dots and dashes")
 	case strings.HasSuffix(r.Prefix, "*"):
 		return errors.New("a prefix is not a pattern; leave out the *")

@@ -3,11 +3,11 @@ package s3
 import (
 	"cmp"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"holdfast/bucket"
+	"holdfast/internal/lazy"
 )
 
 // Limits of what is stored with an object, in bytes of names and values. They are those of S3.
@@ -22,12 +22,12 @@ func contentHeaders() [6]string {
 }
 
 // played matches the types that a browser opens in its player. It leaves out XML, and lists of types, of which a browser uses the last.
-var played = regexp.MustCompile(`(?i)^((audio|video)/[\w.-]+|application/(ogg|x-mpegurl|vnd\.apple\.mpegurl))\s*(;[^/]*)?$`)
+var played = lazy.Regexp(`(?i)^((audio|video)/[\w.-]+|application/(ogg|x-mpegurl|vnd\.apple\.mpegurl))\s*(;[^/]*)?$`)
 
 // securityPolicy returns the Content-Security-Policy of an object. No object runs a script, and a page gets an origin of its own.
 // Audio and video get no sandbox, because the browser's player can neither fetch them nor start by itself in one.
 func securityPolicy(contentType string) string {
-	if played.MatchString(contentType) {
+	if played().MatchString(contentType) {
 		return "script-src 'none'; object-src 'none'"
 	}
 	return "sandbox"

@@ -2,15 +2,16 @@ package s3
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // MinIO's admin API lives below /minio/admin/, which in S3 addresses objects of a bucket named minio.
 // This file tells its clients what to do instead, and leaves such a bucket usable.
 
-var adminKey = regexp.MustCompile(`^admin/v[0-9]+/(.+)$`)
+var adminKey = lazy.Regexp(`^admin/v[0-9]+/(.+)$`)
 
 // adminCall returns the name of the call that the path has in MinIO's admin API, or "".
 // A request without a valid key is no such call, so strangers get no advice.
@@ -19,7 +20,7 @@ func (c *call) adminCall() string {
 	if c.who == nil || !isBelowMinIO {
 		return ""
 	}
-	if match := adminKey.FindStringSubmatch(c.key); match != nil {
+	if match := adminKey().FindStringSubmatch(c.key); match != nil {
 		return match[1]
 	}
 	return ""

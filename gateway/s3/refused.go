@@ -3,11 +3,11 @@ package s3
 import (
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"holdfast/bucket/checksum"
+	"holdfast/internal/lazy"
 )
 
 // Requests are checked against what is known, so that a feature which S3 gains later is refused too.
@@ -86,7 +86,7 @@ func notImplemented(kind, name string) error {
 
 // hint matches the parameters that change the meaning of no read. The first three offer a server to add details or to save work.
 // The others get past caches; no parameter of S3 begins with anything but a letter.
-var hint = regexp.MustCompile(`^(metadata|withUpdatedAt|allow-unordered|v|t|ts|cb|nocache|[^A-Za-z].*|)$`)
+var hint = lazy.Regexp(`^(metadata|withUpdatedAt|allow-unordered|v|t|ts|cb|nocache|[^A-Za-z].*|)$`)
 
 // ignores reports whether a parameter that the operation does not take leaves the meaning of the request as it is.
 func (c *call) ignores(op *operation, name, value string) bool {
@@ -102,7 +102,7 @@ func (c *call) ignores(op *operation, name, value string) bool {
 	case op.traits&anyParameter != 0: // without a value, a name of S3 asks for something other than the content
 		return value != "" || featureOf(name) == "" && !slices.ContainsFunc(c.operations, func(o operation) bool { return o.selector == name })
 	}
-	return (op.method == http.MethodGet || op.method == http.MethodHead) && hint.MatchString(name)
+	return (op.method == http.MethodGet || op.method == http.MethodHead) && hint().MatchString(name)
 }
 
 // isNameOfS3 reports whether a parameter selects or steers any operation or refused feature, in any letter case.

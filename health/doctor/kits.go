@@ -8,9 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"holdfast/internal/lazy"
 	"holdfast/vault/local"
 )
 
@@ -21,7 +21,7 @@ const (
 	mostKitSize = 1 << 20 // the page for printing is the largest
 )
 
-var kitName = regexp.MustCompile(`(?i)kit|phrase|words|recover|holdfast`)
+var kitName = lazy.Regexp(`(?i)kit|phrase|words|recover|holdfast`)
 
 // Kits is the result of a search for recovery words.
 type Kits struct {
@@ -61,7 +61,7 @@ func (s *kitSearch) folder(dir string) (below []string) {
 		switch path := filepath.Join(dir, e.Name()); {
 		case e.IsDir() && !strings.HasPrefix(e.Name(), "."):
 			below = append(below, path)
-		case e.Type().IsRegular() && kitName.MatchString(e.Name()):
+		case e.Type().IsRegular() && kitName().MatchString(e.Name()):
 			s.file(path)
 		}
 	}

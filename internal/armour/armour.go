@@ -4,10 +4,10 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"holdfast/internal/errkind"
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
 )
@@ -29,12 +29,12 @@ func Encode(label string, v any) ([]byte, error) {
 
 // block is a structure in its text. Mail may have wrapped or joined the lines, and a word
 // processor the dashes: "–" is one of them, "—" two.
-var block = regexp.MustCompile(`-{2,}\s*BEGIN\s+([A-Z\s]+?)\s*-{2,}([^-]*)-{2,}\s*END\s+([A-Z\s]+?)\s*-{2,}`)
+var block = lazy.Regexp(`-{2,}\s*BEGIN\s+([A-Z\s]+?)\s*-{2,}([^-]*)-{2,}\s*END\s+([A-Z\s]+?)\s*-{2,}`)
 
 // Decode reads the one structure in a text, as people save and mail it. What stands around
 // it is skipped.
 func Decode(label string, text []byte, v any) error {
-	found := block.FindAllStringSubmatch(strings.NewReplacer("—", "--", "–", "-", "‐", "-", "‑", "-", "−", "-").Replace(typed.Letter(text)), 2)
+	found := block().FindAllStringSubmatch(strings.NewReplacer("—", "--", "–", "-", "‐", "-", "‑", "-", "−", "-").Replace(typed.Letter(text)), 2)
 	switch {
 	case len(found) == 0 && strings.Contains(string(text), label):
 		return fmt.Errorf("%w: the %s is cut short: copy all from BEGIN to END, with both lines", ErrArmour, strings.ToLower(label))

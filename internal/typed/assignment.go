@@ -1,8 +1,9 @@
 package typed
 
 import (
-	"regexp"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // Assignment is a line that sets a variable in a shell, cmd or PowerShell, or a key in an INI, YAML or JSON file.
@@ -13,11 +14,11 @@ type Assignment struct {
 }
 
 var (
-	assignment = regexp.MustCompile(`^(?i:export\s+|set\s+|\$env:|-\s+)?"?(\w[\w .-]*?)"?\s*([=:])(.*)$`)
+	assignment = lazy.Regexp(`^(?i:export\s+|set\s+|\$env:|-\s+)?"?(\w[\w .-]*?)"?\s*([=:])(.*)$`)
 	// wholeInQuotes is how cmd and a list in YAML protect an assignment.
-	wholeInQuotes = regexp.MustCompile(`^(?i:set|-)\s+"(\w+)=(.*)"$`)
-	inQuotes      = regexp.MustCompile(`^\s*(?:"([^"]*)"|'([^']*)'),?\s*(?:[#;].*)?$`)
-	comment       = regexp.MustCompile(`\s[#;].*$`)
+	wholeInQuotes = lazy.Regexp(`^(?i:set|-)\s+"(\w+)=(.*)"$`)
+	inQuotes      = lazy.Regexp(`^\s*(?:"([^"]*)"|'([^']*)'),?\s*(?:[#;].*)?$`)
+	comment       = lazy.Regexp(`\s[#;].*$`)
 )
 
 // IsComment reports whether a line among assignments is a comment.
@@ -29,10 +30,10 @@ func IsComment(line string) bool {
 // ParseAssignment reads NAME=VALUE or NAME: VALUE, and reports whether the line has that form.
 func ParseAssignment(line string) (Assignment, bool) {
 	line = strings.TrimSpace(line)
-	if m := wholeInQuotes.FindStringSubmatch(line); m != nil {
+	if m := wholeInQuotes().FindStringSubmatch(line); m != nil {
 		return Assignment{Name: m[1], Value: m[2]}, true
 	}
-	m := assignment.FindStringSubmatch(line)
+	m := assignment().FindStringSubmatch(line)
 	if m == nil {
 		return Assignment{}, false
 	}
@@ -42,14 +43,14 @@ func ParseAssignment(line string) (Assignment, bool) {
 // ParseValue returns a value without its quotes, and without a comment after it. A comment begins after a space.
 // A quote without a partner belongs to the value.
 func ParseValue(text string) string {
-	if m := inQuotes.FindStringSubmatch(text); m != nil {
+	if m := inQuotes().FindStringSubmatch(text); m != nil {
 		return m[1] + m[2]
 	}
 	trimmed := strings.TrimSpace(text)
 	if IsComment(trimmed) && len(trimmed) > 1 && trimmed[1] != ' ' {
 		text = trimmed // a secret may begin with such a sign
 	}
-	return strings.TrimSpace(comment.ReplaceAllString(text, ""))
+	return strings.TrimSpace(comment().ReplaceAllString(text, ""))
 }
 
 // FormatValue quotes a value that ParseValue would change. That fails only for a value with both kinds of quotes.

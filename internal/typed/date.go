@@ -1,10 +1,11 @@
 package typed
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"holdfast/internal/lazy"
 )
 
 // dateUnit is the smallest part that a date names.
@@ -39,16 +40,16 @@ var dateForms = [...][]string{
 
 var (
 	// withOffset is a time of day and its offset from UTC. Go adds the name of the zone.
-	withOffset = regexp.MustCompile(`^(.*\d:\d\d(?:[.,]\d+)?) ?(?:UTC)?([+-])([01]\d|2[0-3])(?::?([0-5]\d))?(?: [A-Z]{3,5}| [+-]\d{2,4})?$`)
+	withOffset = lazy.Regexp(`^(.*\d:\d\d(?:[.,]\d+)?) ?(?:UTC)?([+-])([01]\d|2[0-3])(?::?([0-5]\d))?(?: [A-Z]{3,5}| [+-]\d{2,4})?$`)
 	// withUTC is a time in UTC. A folder of mount may have a mark and an ID behind it.
-	withUTC = regexp.MustCompile(`(?i)^(.*\d) ?(?:UTC|GMT|Z(?:-partial)?(?:-[0-9a-f]{8,64})?)$`)
+	withUTC = lazy.Regexp(`(?i)^(.*\d) ?(?:UTC|GMT|Z(?:-partial)?(?:-[0-9a-f]{8,64})?)$`)
 	// unixTime is the form of metrics: seconds since 1970.
-	unixTime = regexp.MustCompile(`^(?:@\d{1,11}|\d{10})$`)
+	unixTime = lazy.Regexp(`^(?:@\d{1,11}|\d{10})$`)
 )
 
 // readDate reads every form in which holdfast shows a time. Without a zone it is on the clock of now.
 func readDate(text string, now time.Time) (date, bool) {
-	if unixTime.MatchString(text) {
+	if unixTime().MatchString(text) {
 		n, err := strconv.ParseInt(strings.TrimPrefix(text, "@"), 10, 64)
 		return date{time.Unix(n, 0).In(now.Location()), seconds}, err == nil
 	}
@@ -69,11 +70,11 @@ func readDate(text string, now time.Time) (date, bool) {
 }
 
 func cutZone(text string, local *time.Location) (string, *time.Location) {
-	if m := withOffset.FindStringSubmatch(text); m != nil {
+	if m := withOffset().FindStringSubmatch(text); m != nil {
 		offset, _ := time.ParseDuration(m[2] + m[3] + "h0" + m[4] + "m")
 		return m[1], time.FixedZone("", int(offset.Seconds()))
 	}
-	if m := withUTC.FindStringSubmatch(text); m != nil {
+	if m := withUTC().FindStringSubmatch(text); m != nil {
 		return m[1], time.UTC
 	}
 	return text, local

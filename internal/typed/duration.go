@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 	"time"
+
+	"holdfast/internal/lazy"
 )
 
 // ErrDuration says that a text is no duration.
@@ -47,7 +48,7 @@ var timeUnits = map[string]time.Duration{
 }
 
 // one is a number and its unit. A comma after it separates, as in 1y,6mo: it begins no decimals.
-var one = regexp.MustCompile(`^([0-9][0-9 '_]*[.,]?[0-9]*(?:e[0-9]+)?|[.,][0-9]+)\s*([a-zµμ]+)[\s,]*`)
+var one = lazy.Regexp(`^([0-9][0-9 '_]*[.,]?[0-9]*(?:e[0-9]+)?|[.,][0-9]+)\s*([a-zµμ]+)[\s,]*`)
 
 // ParseDuration reads a duration as people write it: numbers with units.
 //
@@ -101,7 +102,7 @@ type part struct{ number, unit string }
 // partsOf splits a duration; nothing is one that has anything else in it.
 func partsOf(text string) (parts []part) {
 	for text != "" {
-		found := one.FindStringSubmatch(text)
+		found := one().FindStringSubmatch(text)
 		if found == nil || len(parts) > 0 && text[0] == '.' { // 1yr.6mo may mean 6 months or 0.6
 			return nil
 		}

@@ -1,9 +1,10 @@
 package typed
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // Field is a line "key: value" of a text that the program has written and Letter has read.
@@ -18,14 +19,14 @@ type Field struct {
 }
 
 // field is a line with a key, also as an item of a list, in bold, or as a row of a table.
-var field = regexp.MustCompile(`^[\s*•|-]*([A-Za-z]+)[\s*]*[:：=|\t][\s*]*(.*?)[\s*|]*$`)
+var field = lazy.Regexp(`^[\s*•|-]*([A-Za-z]+)[\s*]*[:：=|\t][\s*]*(.*?)[\s*|]*$`)
 
 // Fields returns the lines whose key is one of those, in order, whatever their case. All
 // other lines are prose.
 func Fields(text string, keys ...string) []Field {
 	var out []Field
 	for n, line := range Lines(text) {
-		found := field.FindStringSubmatch(line)
+		found := field().FindStringSubmatch(line)
 		if found != nil && slices.Contains(keys, strings.ToLower(found[1])) {
 			out = append(out, Field{Key: strings.ToLower(found[1]), Line: n})
 			line = found[2]

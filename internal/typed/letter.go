@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/unicode/norm"
+
+	"holdfast/internal/lazy"
 )
 
 // Letter returns what Text does, without the traces of mail and word processors: marks of
@@ -58,26 +60,26 @@ func visible(r rune) rune {
 }
 
 // quoted is the mark with which mail quotes a line; some put a name or initials before it.
-var quoted = regexp.MustCompile(`^[ \t]*[A-Za-z]{0,10}> ?`)
+var quoted = lazy.Regexp(`^[ \t]*[A-Za-z]{0,10}> ?`)
 
 // unquote removes the marks of all quotations: "> Ben> text".
 func unquote(line string) string {
-	for mark := quoted.FindString(line); mark != ""; mark = quoted.FindString(line) {
+	for mark := quoted().FindString(line); mark != ""; mark = quoted().FindString(line) {
 		line = line[len(mark):]
 	}
 	return line
 }
 
 var (
-	escape = regexp.MustCompile(`=[0-9A-F]{2}`)
-	broken = regexp.MustCompile(`(?m)=[ \t]*\n`)
+	escape = lazy.Regexp(`=[0-9A-F]{2}`)
+	broken = lazy.Regexp(`(?m)=[ \t]*\n`)
 )
 
 // printable undoes quoted-printable: "=3D" for a character, and "=" before a line end that
 // is none. In such a text no other "=" stands, and lines are broken when they are long;
 // base64, whose last line may end with "=", is broken earlier.
 func printable(text string) string {
-	plain := escape.ReplaceAllString(broken.ReplaceAllString(text, ""), "")
+	plain := escape().ReplaceAllString(broken().ReplaceAllString(text, ""), "")
 	if strings.Contains(plain, "=") {
 		return text
 	}
@@ -87,11 +89,11 @@ func printable(text string) string {
 		line = strings.TrimRight(line, " \t\n")
 		soft = soft || strings.HasSuffix(line, "=") && len(line) >= least
 	}
-	if !soft && !escape.MatchString(text) {
+	if !soft && !escape().MatchString(text) {
 		return text
 	}
-	text = broken.ReplaceAllString(text, "")
-	text = escape.ReplaceAllStringFunc(text, func(s string) string {
+	text = broken().ReplaceAllString(text, "")
+	text = escape().ReplaceAllStringFunc(text, func(s string) string {
 		return string([]byte{hex(s[1])<<4 | hex(s[2])})
 	})
 	return strings.Map(visible, strings.ReplaceAll(text, "\r\n", "\n"))

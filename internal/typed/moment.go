@@ -3,9 +3,10 @@ package typed
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
+
+	"holdfast/internal/lazy"
 )
 
 // ErrMoment says that a text is neither a day, nor an instant, nor a duration from now on.
@@ -43,13 +44,13 @@ func ParseMoment(s string, now time.Time) (time.Time, error) {
 // ParseLeast is ParseMoment for a promise that must not end early: the years of a duration last until their anniversary.
 func ParseLeast(s string, now time.Time) (time.Time, error) {
 	end, err := ParseMoment(s, now)
-	if span, noSpan := ParseDuration(s, Refused); noSpan == nil && namesYears.MatchString(Plain(s)) {
+	if span, noSpan := ParseDuration(s, Refused); noSpan == nil && namesYears().MatchString(Plain(s)) {
 		return Anniversary(now, span), nil
 	}
 	return end, err
 }
 
-var namesYears = regexp.MustCompile(`(?i)\d\s*y`)
+var namesYears = lazy.Regexp(`(?i)\d\s*y`)
 
 // Anniversary adds a duration to a time, and the leap days of its whole years. It is never earlier than the plain sum.
 func Anniversary(from time.Time, span time.Duration) time.Time {

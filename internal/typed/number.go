@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // ErrPercent says that a text is no part of a whole.
@@ -23,25 +24,25 @@ func ParsePercent(s string) (float64, error) {
 }
 
 var (
-	spaced    = regexp.MustCompile(`^\d{1,3}([ '_]\d{3})+([.,]\d+)?$`)
-	dots      = regexp.MustCompile(`^\d{1,3}(\.\d{3}){2,}(,\d+)?$|^\d{1,3}(\.\d{3})+,\d+$`)
-	commas    = regexp.MustCompile(`^\d{1,3}(,\d{3}){2,}(\.\d+)?$|^\d{1,3}(,\d{3})+\.\d+$`)
-	ambiguous = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
+	spaced    = lazy.Regexp(`^\d{1,3}([ '_]\d{3})+([.,]\d+)?$`)
+	dots      = lazy.Regexp(`^\d{1,3}(\.\d{3}){2,}(,\d+)?$|^\d{1,3}(\.\d{3})+,\d+$`)
+	commas    = lazy.Regexp(`^\d{1,3}(,\d{3}){2,}(\.\d+)?$|^\d{1,3}(,\d{3})+\.\d+$`)
+	ambiguous = lazy.Regexp(`^[1-9]\d{0,2}[.,]\d{3}$`)
 )
 
 // number reads a number that is not negative. A comma is a point for some, and either may
 // part thousands: "1.500" and "2,000" could be a thousand times more or less, and are
 // not clear.
 func number(s string) (n float64, clear, ok bool) {
-	if ambiguous.MatchString(s) {
+	if ambiguous().MatchString(s) {
 		return 0, false, false
 	}
 	switch {
-	case spaced.MatchString(s):
+	case spaced().MatchString(s):
 		s = strings.NewReplacer(" ", "", "'", "", "_", "", ",", ".").Replace(s)
-	case dots.MatchString(s):
+	case dots().MatchString(s):
 		s = strings.NewReplacer(".", "", ",", ".").Replace(s)
-	case commas.MatchString(s):
+	case commas().MatchString(s):
 		s = strings.ReplaceAll(s, ",", "")
 	case strings.Count(s, ",") == 1 && !strings.Contains(s, "."):
 		s = strings.Replace(s, ",", ".", 1)

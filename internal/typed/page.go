@@ -5,7 +5,8 @@ import (
 	"errors"
 	"html"
 	"io"
-	"regexp"
+
+	"holdfast/internal/lazy"
 )
 
 // ErrCard says that a page was made without a text.
@@ -18,7 +19,7 @@ func Embed(text string) string {
 }
 
 // embedded finds what Embed wrote, also after a browser has saved the page again.
-var embedded = regexp.MustCompile(`<pre id="holdfast-text"[^>]*>([^<]*)</pre>`)
+var embedded = lazy.Regexp(`<pre id="holdfast-text"[^>]*>([^<]*)</pre>`)
 
 // ReadOrPage is Read for a text that may also come as the page that was made for printing it.
 // Of such a page it returns the embedded text, which must end within the limit.
@@ -28,7 +29,7 @@ func ReadOrPage(r io.Reader, limit int64) ([]byte, error) {
 	if err != nil && !errors.Is(err, ErrLong) {
 		return nil, err
 	}
-	found := embedded.FindStringSubmatch(Text(head.Bytes()))
+	found := embedded().FindStringSubmatch(Text(head.Bytes()))
 	if found == nil {
 		return p, err
 	}

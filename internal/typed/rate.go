@@ -2,24 +2,25 @@ package typed
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // bits is a rate as providers of lines write it.
-var bits = regexp.MustCompile(`^(.*?)\s*([kKmMgGtT]?)(bits?|bps)$`)
+var bits = lazy.Regexp(`^(.*?)\s*([kKmMgGtT]?)(bits?|bps)$`)
 
 // eitherUnit is a rate that some write for bits and others for bytes.
-var eitherUnit = regexp.MustCompile(`[kKmMgGtT]b$`)
+var eitherUnit = lazy.Regexp(`[kKmMgGtT]b$`)
 
 // ParseRate reads bytes a second: a Size, with or without "/s", or bits, as in "100Mbit". It refuses "100Mb".
 func ParseRate(s string) (int64, error) {
 	plain, share := strings.TrimSuffix(Plain(s), "/s"), Size(1)
-	if found := bits.FindStringSubmatch(plain); found != nil {
+	if found := bits().FindStringSubmatch(plain); found != nil {
 		plain, share = found[1]+found[2]+"B", 8
 	}
 	plain = strings.TrimSuffix(plain, "ps")
-	if eitherUnit.MatchString(plain) {
+	if eitherUnit().MatchString(plain) {
 		return 0, fmt.Errorf("%q could mean bits or bytes: write \"100Mbit\" or \"100MB\" (per second)", s)
 	}
 	n, err := ParseSize(plain)

@@ -3,17 +3,19 @@ package typed
 import (
 	"regexp"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 var (
 	// symbology is what scanners write before a code's text: zbar's name, or an AIM identifier.
-	symbology = regexp.MustCompile(`(?m)^(QR-Code:|\]Q[0-9])`)
+	symbology = lazy.Regexp(`(?m)^(QR-Code:|\]Q[0-9])`)
 	// joined is a kit, a share or a card that has lost its line ends.
-	joined = regexp.MustCompile(`(?i)(phrase|share): .*vault: baf|vault: baf.*bootstrap: /`)
+	joined = lazy.Regexp(`(?i)(phrase|share): .*vault: baf|vault: baf.*bootstrap: /`)
 	// lineStart is how the lines of such a text begin.
-	lineStart = regexp.MustCompile(`(?i)(phrase|share|vault|network|name|bootstrap|pointer): |On any machine`)
+	lineStart = lazy.Regexp(`(?i)(phrase|share|vault|network|name|bootstrap|pointer): |On any machine`)
 	// placed is the vault and the network, which a list of addresses lacks.
-	placed = regexp.MustCompile(`vault:\s+baf\w+\s+network:`)
+	placed = lazy.Regexp(`vault:\s+baf\w+\s+network:`)
 	// refilled are the ends of values and the keys behind them, in a paragraph that was wrapped anew.
 	refilled = []*regexp.Regexp{
 		regexp.MustCompile(`(\w +)(vault:\s+baf\w{56}\s+network:)`),
@@ -29,14 +31,14 @@ var (
 // Scanners add a prefix, and replace line ends with spaces, tabs, "\n" or nothing. It also parts the
 // lines that a mail program has run together. Other texts stay as they are.
 func Scanned(text string) string {
-	lines := strings.Split(symbology.ReplaceAllString(text, ""), "\n")
+	lines := strings.Split(symbology().ReplaceAllString(text, ""), "\n")
 	for i, line := range lines {
-		if joined.MatchString(line) {
-			lines[i] = lineStart.ReplaceAllString(spelledEnd.Replace(line), "\n$0")
+		if joined().MatchString(line) {
+			lines[i] = lineStart().ReplaceAllString(spelledEnd.Replace(line), "\n$0")
 		}
 	}
 	text = strings.Join(lines, "\n")
-	if !placed.MatchString(text) {
+	if !placed().MatchString(text) {
 		return text
 	}
 	for _, key := range refilled {

@@ -10,7 +10,7 @@ func FuzzScanned(f *testing.F) {
 	f.Add("phrase: one two vault: bafy network: mainbootstrap: /ip4/On any machine")
 	f.Add("vault: bafy network: main name: shop")
 	f.Fuzz(func(t *testing.T, text string) {
-		if symbology.MatchString(text) || strings.Contains(text, `\n`) {
+		if symbology().MatchString(text) || strings.Contains(text, `\n`) {
 			return
 		}
 		if got := Scanned(text); strings.ReplaceAll(got, "\n", "") != strings.ReplaceAll(text, "\n", "") {

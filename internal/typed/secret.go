@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"holdfast/internal/lazy"
 )
 
 // Why the secret in a text is not certain.
@@ -20,8 +21,8 @@ var (
 
 // A secret may have = or : in it. These tell the name of a variable from the beginning of such a secret.
 var (
-	secretName   = regexp.MustCompile(`(?i)(^|[_. -])(secret|password|passwd|pass|pwd|key|token)$`)
-	variableName = regexp.MustCompile(`^[A-Z][A-Z0-9]*(_[A-Z0-9]+)+$`)
+	secretName   = lazy.Regexp(`(?i)(^|[_. -])(secret|password|passwd|pass|pwd|key|token)$`)
+	variableName = lazy.Regexp(`^[A-Z][A-Z0-9]*(_[A-Z0-9]+)+$`)
 )
 
 // Secret returns the secret in a file: the value that it assigns to one of the names, in any case, or else its only line
@@ -87,9 +88,9 @@ func loneSecret(lines []string) (secret string, isClear bool) {
 	isPadding := strings.Trim(a.Value, "=") == "" // of base64
 	switch {
 	case !ok:
-	case secretName.MatchString(a.Name):
+	case secretName().MatchString(a.Name):
 		return a.Value, !isPadding
-	case variableName.MatchString(a.Name) && !isPadding:
+	case variableName().MatchString(a.Name) && !isPadding:
 		return "", false
 	}
 	return lines[0], true

@@ -7,10 +7,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
@@ -33,7 +33,7 @@ const (
 )
 
 // plainName has no path in it, and no temporary file has such a name.
-var plainName = regexp.MustCompile(`^[\pL\pN_][\pL\pN_ .+-]*$`)
+var plainName = lazy.Regexp(`^[\pL\pN_][\pL\pN_ .+-]*$`)
 
 // looseNames returns the saved files that lie beside node.toml.
 func looseNames(c nodeconfig.Config) (names []string) {
@@ -46,7 +46,7 @@ func looseNames(c nodeconfig.Config) (names []string) {
 	return names
 }
 
-func isPlain(name string) bool { return plainName.MatchString(name) && filepath.IsLocal(name) }
+func isPlain(name string) bool { return plainName().MatchString(name) && filepath.IsLocal(name) }
 
 func isSavedName(name string, c nodeconfig.Config) bool {
 	folder, file := path.Split(name)

@@ -8,11 +8,11 @@ import (
 	"io/fs"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"strings"
 
 	"github.com/BurntSushi/toml"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
@@ -118,7 +118,7 @@ func parseConfig(text string) (Config, error) {
 }
 
 // smallRoom finds a size that would be taken for one whose unit was forgotten.
-var smallRoom = regexp.MustCompile(`(?m)^(\s*capacity = )([0-9]{1,8})$`)
+var smallRoom = lazy.Regexp(`(?m)^(\s*capacity = )([0-9]{1,8})$`)
 
 // text returns what differs from the defaults, as TOML.
 func (c Config) text() (string, error) {
@@ -129,7 +129,7 @@ func (c Config) text() (string, error) {
 	if err := toml.NewEncoder(&b).Encode(c); err != nil {
 		return "", err
 	}
-	return smallRoom.ReplaceAllString(b.String(), `$1"${2}B"`), nil
+	return smallRoom().ReplaceAllString(b.String(), `$1"${2}B"`), nil
 }
 
 // WriteConfig writes what differs from the defaults. Of a file that is there only what has

@@ -1,9 +1,10 @@
 package nodeconfig
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // This file changes a TOML text that a person has written, and leaves alone what it does
@@ -17,8 +18,8 @@ type table struct {
 }
 
 var (
-	headerLine = regexp.MustCompile(`^\s*(\[+[^\]]*\]+)`)
-	keyLine    = regexp.MustCompile(`^(\s*)([A-Za-z0-9_-]+)(\s*=\s*)("(?:[^"\\]|\\.)*"|'[^']*'|\[[^\]]*\]|[^#"'\[]*[^#"'\[\s])(.*)$`)
+	headerLine = lazy.Regexp(`^\s*(\[+[^\]]*\]+)`)
+	keyLine    = lazy.Regexp(`^(\s*)([A-Za-z0-9_-]+)(\s*=\s*)("(?:[^"\\]|\\.)*"|'[^']*'|\[[^\]]*\]|[^#"'\[]*[^#"'\[\s])(.*)$`)
 )
 
 // tablesOf splits a text.
@@ -26,7 +27,7 @@ func tablesOf(text string) []table {
 	out := []table{{}}
 	for line := range strings.Lines(text) {
 		last := &out[len(out)-1]
-		found := headerLine.FindStringSubmatch(line)
+		found := headerLine().FindStringSubmatch(line)
 		if found == nil {
 			last.lines = append(last.lines, strings.TrimSuffix(line, "\n"))
 			continue
@@ -45,7 +46,7 @@ func tablesOf(text string) []table {
 // value returns what stands for a key, as it is written, or nothing.
 func (t table) value(key string) string {
 	for _, line := range t.lines {
-		if found := keyLine.FindStringSubmatch(line); found != nil && found[2] == key {
+		if found := keyLine().FindStringSubmatch(line); found != nil && found[2] == key {
 			return found[4]
 		}
 	}
@@ -55,7 +56,7 @@ func (t table) value(key string) string {
 // set writes a key; an empty value removes it.
 func (t *table) set(key, value string) {
 	for i, line := range t.lines {
-		found := keyLine.FindStringSubmatch(line)
+		found := keyLine().FindStringSubmatch(line)
 		if found == nil || found[2] != key {
 			continue
 		}
@@ -91,7 +92,7 @@ func (t table) plain() table {
 func (t *table) become(before, after table) {
 	for _, from := range []table{before, after} {
 		for _, line := range from.lines {
-			if found := keyLine.FindStringSubmatch(line); found != nil && before.value(found[2]) != after.value(found[2]) {
+			if found := keyLine().FindStringSubmatch(line); found != nil && before.value(found[2]) != after.value(found[2]) {
 				t.set(found[2], after.value(found[2]))
 			}
 		}

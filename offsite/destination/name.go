@@ -3,10 +3,10 @@ package destination
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
 	"holdfast/offsite/remote"
@@ -26,17 +26,17 @@ const (
 
 var (
 	// nameForm cannot be taken for a flag, for an address, or for a path with a folder in it.
-	nameForm = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN_-]{0,31}$`)
-	idForm   = regexp.MustCompile(`^[0-9a-f]{8,}$`)
+	nameForm = lazy.Regexp(`^[\pL\pN][\pL\pM\pN_-]{0,31}$`)
+	idForm   = lazy.Regexp(`^[0-9a-f]{8,}$`)
 )
 
 // ParseName returns a friend's name in the form in which it is stored and compared.
 func ParseName(text string) (string, error) {
 	name := typed.Name(strings.ToLower(text))
 	switch {
-	case !nameForm.MatchString(name):
+	case !nameForm().MatchString(name):
 		return "", fmt.Errorf("%w: give one word of up to 32 letters, digits and dashes, such as ben", ErrName)
-	case idForm.MatchString(name), remote.IsLine(name):
+	case idForm().MatchString(name), remote.IsLine(name):
 		return "", fmt.Errorf("%w: it looks like an ID or a line", ErrName)
 	}
 	return name, nil

@@ -66,7 +66,7 @@ func FuzzParseName(f *testing.F) {
 		if err != nil {
 			return
 		}
-		posesAsAnother := strings.ContainsAny(name, `/\:@. `) || idForm.MatchString(name)
+		posesAsAnother := strings.ContainsAny(name, `/\:@. `) || idForm().MatchString(name)
 		if posesAsAnother || name[0] == '-' {
 			t.Errorf("%q is accepted", name)
 		}

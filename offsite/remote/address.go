@@ -7,13 +7,14 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"holdfast/internal/lazy"
 )
 
 // ErrAddress says that a text names no folder, bucket or friend.
@@ -27,10 +28,10 @@ const (
 )
 
 // otherScheme matches the start of "sftp:host" and "ftp://host", but not a drive letter.
-var otherScheme = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]+:`)
+var otherScheme = lazy.Regexp(`^[a-zA-Z][a-zA-Z0-9+.-]+:`)
 
 // kitLine matches the whole line on which a kit names a copy.
-var kitLine = regexp.MustCompile(`^(?is)\s*copy:\s*(.*?)\s*$`)
+var kitLine = lazy.Regexp(`^(?is)\s*copy:\s*(.*?)\s*$`)
 
 // Address names a folder, a place in a bucket, or a space at a friend's. It holds no secret. The zero value is invalid.
 type Address struct {
@@ -47,7 +48,7 @@ type Address struct {
 // "http://", and either that or "s3:" may be left out. It also reads a friend's address, as String writes it. Any other text
 // without a scheme is the path of a folder, which it makes absolute. Its errors never repeat a password or a line.
 func ParseAddress(text string) (Address, error) {
-	if m := kitLine.FindStringSubmatch(text); m != nil {
+	if m := kitLine().FindStringSubmatch(text); m != nil {
 		text = m[1]
 	}
 	switch {
@@ -61,8 +62,8 @@ func ParseAddress(text string) (Address, error) {
 		return parseBucket(strings.TrimPrefix(text, bucketScheme))
 	case strings.HasPrefix(text, "https://") || strings.HasPrefix(text, "http://"):
 		return parseBucket(text)
-	case otherScheme.MatchString(text):
-		return Address{}, fmt.Errorf("%w: %q is not known; give a folder, or %s", ErrAddress, otherScheme.FindString(text), bucketForm)
+	case otherScheme().MatchString(text):
+		return Address{}, fmt.Errorf("%w: %q is not known; give a folder, or %s", ErrAddress, otherScheme().FindString(text), bucketForm)
 	}
 	folder, err := filepath.Abs(text)
 	if err != nil {
@@ -107,14 +108,14 @@ func parseBucket(text string) (Address, error) {
 }
 
 // serviceLabel matches the first labels of providers' own hosts.
-var serviceLabel = regexp.MustCompile(`^(s3|s3-fips|s3-[a-z]{2}-[a-z]+-[0-9]|cos|storage)$`)
+var serviceLabel = lazy.Regexp(`^(s3|s3-fips|s3-[a-z]{2}-[a-z]+-[0-9]|cos|storage)$`)
 
 // bucketIn returns the first label of a host's name if it may be a bucket's name, and otherwise "".
 func bucketIn(host string) string {
 	name := (&url.URL{Host: host}).Hostname()
 	first, rest, _ := strings.Cut(name, ".")
 	hasDomain := strings.Contains(rest, ".") || rest == "localhost"
-	if !hasDomain || net.ParseIP(name) != nil || serviceLabel.MatchString(first) || s3utils.CheckValidBucketName(first) != nil {
+	if !hasDomain || net.ParseIP(name) != nil || serviceLabel().MatchString(first) || s3utils.CheckValidBucketName(first) != nil {
 		return ""
 	}
 	return first

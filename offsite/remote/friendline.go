@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"time"
 
+	"holdfast/internal/lazy"
 	"holdfast/p2p/friendrpc"
 	"holdfast/p2p/network/invitation"
 	"holdfast/p2p/reach"
@@ -36,7 +36,7 @@ type Line struct {
 }
 
 // lineStart matches a line that is cut short or mistyped too, also in quotes, but hardly the name of a folder.
-var lineStart = regexp.MustCompile(`^(?i)\W{0,4}hfinv[0-9li][a-z0-9]{8}`)
+var lineStart = lazy.Regexp(`^(?i)\W{0,4}hfinv[0-9li][a-z0-9]{8}`)
 
 // IsLine reports whether a text is meant as a line of any kind, and so must not be repeated or taken for a folder.
 func IsLine(text string) bool {
@@ -44,7 +44,7 @@ func IsLine(text string) bool {
 		return false
 	}
 	_, err := invitation.Open([]byte(text))
-	return err == nil || errors.Is(err, invitation.ErrSeveral) || lineStart.MatchString(compact(text))
+	return err == nil || errors.Is(err, invitation.ErrSeveral) || lineStart().MatchString(compact(text))
 }
 
 // ReadLine finds a friend's line in a command's arguments, in the file that its only argument names, or on standard input.

@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
+
+	"holdfast/internal/lazy"
 )
 
 // This file tells the refusals whose cause is the kind of the key.
 
 // masterKeyID matches the ID of Backblaze's master key: the account's ID, alone or in the form of key number zero.
-var masterKeyID = regexp.MustCompile(`^([0-9a-f]{12}|[0-9a-f]{15}0{10})$`)
+var masterKeyID = lazy.Regexp(`^([0-9a-f]{12}|[0-9a-f]{15}0{10})$`)
 
 // isAboutToken reports a refusal of a session token. AWS gives these the status 400. InvalidTokenId is MinIO's code.
 func (r refusal) isAboutToken() bool {
@@ -28,7 +29,7 @@ func (c Credentials) explain(r refusal, at Address, q request) error {
 		return fmt.Errorf("%w (%s)", ErrSession, said)
 	case r.isAboutToken(): // the key is a temporary one, and its token is missing
 		return fmt.Errorf("%w (%s)", ErrRefused, said)
-	case isKeyRefused && at.isAtB2() && masterKeyID.MatchString(c.AccessKey):
+	case isKeyRefused && at.isAtB2() && masterKeyID().MatchString(c.AccessKey):
 		return fmt.Errorf("%w: %w", err, ErrMasterKey)
 	}
 	return err

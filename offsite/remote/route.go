@@ -4,16 +4,17 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"holdfast/internal/lazy"
 )
 
 // defaultRegion signs requests where the provider does not tell the bucket's region.
 const defaultRegion = "us-east-1"
 
-var regionName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
+var regionName = lazy.Regexp(`^[A-Za-z0-9_-]{1,64}$`)
 
 // route is how requests reach a bucket. The provider's answers may correct it, but they never lead to another provider.
 type route struct {
@@ -69,7 +70,7 @@ func (r route) isAmazon() bool {
 //
 // SPEC: Requests go to the host that was typed. Only an answer of AWS that names another region changes it.
 func (r route) in(region string) route {
-	if !regionName.MatchString(region) {
+	if !regionName().MatchString(region) {
 		return r
 	}
 	r.region, r.moved = region, ""

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/wire"
 )
 
@@ -29,13 +29,13 @@ var ErrAddress = errors.New("not a mail address of the form anna@example.org")
 
 var (
 	// mailbox leaves out quotes, routes, lists and IP addresses, which could make a server deliver elsewhere.
-	mailbox     = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_+'=&-]*(\.[A-Za-z0-9_+'=&-]+)*@([A-Za-z0-9][A-Za-z0-9-]*\.)+[A-Za-z][A-Za-z0-9-]+$`)
-	languageTag = regexp.MustCompile(`^[A-Za-z0-9-]{0,35}$`)
+	mailbox     = lazy.Regexp(`^[A-Za-z0-9_][A-Za-z0-9_+'=&-]*(\.[A-Za-z0-9_+'=&-]+)*@([A-Za-z0-9][A-Za-z0-9-]*\.)+[A-Za-z][A-Za-z0-9-]+$`)
+	languageTag = lazy.Regexp(`^[A-Za-z0-9-]{0,35}$`)
 )
 
 // CheckAddress returns ErrAddress unless members write to such an address.
 func CheckAddress(to string) error {
-	if len(to) > maxMailbox || !mailbox.MatchString(to) {
+	if len(to) > maxMailbox || !mailbox().MatchString(to) {
 		return fmt.Errorf("%.80q is %w", to, ErrAddress)
 	}
 	return nil
@@ -73,7 +73,7 @@ func VerifyAddress(p []byte, by ident.PublicKey) (Address, error) {
 	var s ident.Signed
 	var a Address
 	if len(p) > MaxAddress || wire.Decode(p, &s) != nil || wire.DecodeVersion(s.Object, version, &a) != nil ||
-		a.By != by || a.Number < 1 || a.Number > maxNumber || !languageTag.MatchString(a.Language) || a.To != "" && CheckAddress(a.To) != nil {
+		a.By != by || a.Number < 1 || a.Number > maxNumber || !languageTag().MatchString(a.Language) || a.To != "" && CheckAddress(a.To) != nil {
 		return Address{}, errors.New("the record of a mail address is malformed")
 	}
 	if err := s.Verify(by, LabelAddress, ident.CID{}); err != nil {

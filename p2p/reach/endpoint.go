@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // ErrEndpoint says that a text names no host and port that may be dialled.
@@ -21,8 +22,8 @@ const maxHostName = 160
 
 var (
 	// hostName has a last label that is no number, which some resolvers would read as an IP address.
-	hostName  = regexp.MustCompile(`^([a-z0-9_]([a-z0-9_-]*[a-z0-9])?\.)*[a-z]([a-z0-9-]*[a-z0-9])?$`)
-	multiaddr = regexp.MustCompile(`^/(?:ip4|ip6|dns|dns4|dns6)/([^/]+)/tcp/([0-9]+)$`)
+	hostName  = lazy.Regexp(`^([a-z0-9_]([a-z0-9_-]*[a-z0-9])?\.)*[a-z]([a-z0-9-]*[a-z0-9])?$`)
+	multiaddr = lazy.Regexp(`^/(?:ip4|ip6|dns|dns4|dns6)/([^/]+)/tcp/([0-9]+)$`)
 )
 
 // Endpoint is a host's name or IP address with a TCP port. The zero value is invalid.
@@ -45,7 +46,7 @@ func ParseEndpoint(text string) (Endpoint, error) {
 
 // withColon rewrites a multiaddr as "HOST:PORT", and returns any other text as it is.
 func withColon(text string) string {
-	if m := multiaddr.FindStringSubmatch(text); m != nil {
+	if m := multiaddr().FindStringSubmatch(text); m != nil {
 		return net.JoinHostPort(m[1], m[2])
 	}
 	return text
@@ -59,7 +60,7 @@ func endpointAt(host string, port uint16) (Endpoint, error) {
 		return Endpoint{host: ip.Unmap().String(), port: port}, nil
 	}
 	name := strings.TrimSuffix(strings.ToLower(host), ".")
-	if len(name) > maxHostName || !hostName.MatchString(name) {
+	if len(name) > maxHostName || !hostName().MatchString(name) {
 		return Endpoint{}, fmt.Errorf("%w: %.80q is not a host name, such as shop.example.net", ErrEndpoint, host)
 	}
 	return Endpoint{host: name, port: port}, nil

@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"unicode"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/recovery/settings"
 	"holdfast/vault/jobs"
@@ -120,11 +120,11 @@ func Text(items []Item) string {
 	return b.String()
 }
 
-var notInFileNames = regexp.MustCompile(`[^A-Za-z0-9]+`)
+var notInFileNames = lazy.Regexp(`[^A-Za-z0-9]+`)
 
 // WriteReview writes Text into a new file, which is named after a host. It never replaces a file, which the owner may have edited.
 func (b Book) WriteReview(host string, items []Item) (file string, err error) {
-	stem := strings.Trim(notInFileNames.ReplaceAllString(host[:min(len(host), 40)], "-"), "-")
+	stem := strings.Trim(notInFileNames().ReplaceAllString(host[:min(len(host), 40)], "-"), "-")
 	if stem == "" {
 		stem = "machine"
 	}

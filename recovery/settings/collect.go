@@ -5,12 +5,12 @@ import (
 	"errors"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"holdfast/bucket/accesskeys"
+	"holdfast/internal/lazy"
 	"holdfast/internal/notify"
 	"holdfast/offsite/destination"
 	"holdfast/vault/jobs"
@@ -148,11 +148,11 @@ func hostOf(address string) string {
 	return u.Scheme + "://" + u.Host + "/..."
 }
 
-var programName = regexp.MustCompile(`^[\w./~+-]+$`)
+var programName = lazy.Regexp(`^[\w./~+-]+$`)
 
 // programOf returns nothing unless the first word is a plain name: it may set a variable to a password.
 func programOf(line string) string {
-	if first := strings.Fields(line)[0]; programName.MatchString(first) {
+	if first := strings.Fields(line)[0]; programName().MatchString(first) {
 		return first
 	}
 	return ""

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // The products that setup writes dumps for.
@@ -22,15 +24,15 @@ type Dump struct {
 }
 
 var (
-	plainWord      = regexp.MustCompile(`^[\w./+@][\w./+@-]*$`)
-	postgresServer = regexp.MustCompile(`^--(host=(localhost|/[\w./+@-]*)|port=\d{1,5})$`)
-	mysqlServer    = regexp.MustCompile(`^--(protocol=socket|socket=/[\w./+@-]*)$`)
+	plainWord      = lazy.Regexp(`^[\w./+@][\w./+@-]*$`)
+	postgresServer = lazy.Regexp(`^--(host=(localhost|/[\w./+@-]*)|port=\d{1,5})$`)
+	mysqlServer    = lazy.Regexp(`^--(protocol=socket|socket=/[\w./+@-]*)$`)
 )
 
 // DumpOf recognizes the commands that setup writes. They have no place for a secret.
 func DumpOf(command []string) (d Dump, generated bool) {
 	const runuserWords = 4
-	if len(command) > runuserWords && isProgram(command[0], "runuser") && command[1] == "-u" && plainWord.MatchString(command[2]) && command[3] == "--" {
+	if len(command) > runuserWords && isProgram(command[0], "runuser") && command[1] == "-u" && plainWord().MatchString(command[2]) && command[3] == "--" {
 		d.User, command = command[2], command[runuserWords:]
 	}
 	var server *regexp.Regexp
@@ -39,9 +41,9 @@ func DumpOf(command []string) (d Dump, generated bool) {
 	case len(command) == 0:
 		return Dump{}, false
 	case isProgram(command[0], "pg_dumpall"):
-		d.Product, server, others = PostgreSQL, postgresServer, []string{"--no-password"}
+		d.Product, server, others = PostgreSQL, postgresServer(), []string{"--no-password"}
 	case isProgram(command[0], "mariadb-dump", "mysqldump"):
-		d.Product, server = MySQL, mysqlServer
+		d.Product, server = MySQL, mysqlServer()
 		others = strings.Fields("--single-transaction --routines --events --hex-blob --max-allowed-packet=1G --all-databases --dump-history")
 	default:
 		return Dump{}, false
@@ -58,5 +60,5 @@ func DumpOf(command []string) (d Dump, generated bool) {
 }
 
 func isProgram(word string, names ...string) bool {
-	return plainWord.MatchString(word) && slices.Contains(names, path.Base(word))
+	return plainWord().MatchString(word) && slices.Contains(names, path.Base(word))
 }

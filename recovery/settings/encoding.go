@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/wire"
 	"holdfast/snapshot"
 	"holdfast/vault/jobs"
@@ -32,7 +32,7 @@ type envelope struct {
 	Deflate []byte `cbor:"deflate"`
 }
 
-var keyName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,63}(\.[a-z][a-z0-9-]{0,63})?$`)
+var keyName = lazy.Regexp(`^[a-z][a-z0-9-]{0,63}(\.[a-z][a-z0-9-]{0,63})?$`)
 
 // Encode returns the item for a snapshot, and the settings that are in it. What does not fit is counted in Omitted:
 // access keys go first. The item is nil if there is nothing to tell.
@@ -140,7 +140,7 @@ func (s Settings) Check() error {
 func (all Keys) check() error {
 	seen := map[string]bool{}
 	for _, k := range all {
-		if !keyName.MatchString(k.Name) || seen[k.Name] {
+		if !keyName().MatchString(k.Name) || seen[k.Name] {
 			return fmt.Errorf("%.80q cannot name a key", k.Name)
 		}
 		seen[k.Name] = true

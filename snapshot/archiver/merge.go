@@ -2,8 +2,8 @@ package archiver
 
 import (
 	"context"
-	"regexp"
 
+	"holdfast/internal/lazy"
 	"holdfast/snapshot"
 	"holdfast/snapshot/fileset"
 )
@@ -186,11 +186,11 @@ func (m *merger) isSameFile(earlier, later version) bool {
 }
 
 // rotationSuffix is what the name of a log's old part adds: a number or a date, and perhaps a compressor's extension.
-var rotationSuffix = regexp.MustCompile(`[.-]\d[\d-]*(\.[a-zA-Z]\w*)?$`)
+var rotationSuffix = lazy.Regexp(`[.-]\d[\d-]*(\.[a-zA-Z]\w*)?$`)
 
 // noteUnsaved notes that the snapshot does not get what a name holds now.
 func (r *archiving) noteUnsaved(name string) {
-	if at := rotationSuffix.FindStringIndex(name); at != nil {
+	if at := rotationSuffix().FindStringIndex(name); at != nil {
 		r.unsavedCopies.Store(name[:at[0]], true)
 	}
 }

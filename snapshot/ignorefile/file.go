@@ -3,8 +3,9 @@ package ignorefile
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // MaxSize is the size of the largest file, in bytes.
@@ -87,12 +88,12 @@ func join(patterns []string) string {
 }
 
 // starsAfterName matches an exception whose first wildcard is ** at the end of a name, such as !/src**.
-var starsAfterName = regexp.MustCompile(`^(![^*?[\\]*[^*?[\\/])\*\*+(/.*)? *$`)
+var starsAfterName = lazy.Regexp(`^(![^*?[\\]*[^*?[\\/])\*\*+(/.*)? *$`)
 
 // keptBelow returns the second pattern that such an exception needs, if it has a slash before its end.
 // Git 2.39 lets those stars match slashes too. The library does not, and would hide what that git keeps.
 func keptBelow(pattern string) []string {
-	parts := starsAfterName.FindStringSubmatch(pattern)
+	parts := starsAfterName().FindStringSubmatch(pattern)
 	if parts == nil || !strings.Contains(strings.TrimRight(pattern, "/ "), "/") {
 		return nil
 	}

@@ -6,9 +6,10 @@ import (
 	"encoding/hex"
 	"hash/crc32"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // home names a folder with all below it, by a hash for each level from the top. The zero value is the whole place.
@@ -22,8 +23,8 @@ const (
 )
 
 var (
-	date   = regexp.MustCompile(`(^|\D)20\d\d[-/_.]?[01]\d[-/_.]?[0-3]\d([T_-]?\d\d[-:.]?\d\d([-:.]?\d\d)?)?(\D)`)
-	hashed = regexp.MustCompile(`^[[:xdigit:]]{32}`)
+	date   = lazy.Regexp(`(^|\D)20\d\d[-/_.]?[01]\d[-/_.]?[0-3]\d([T_-]?\d\d[-:.]?\d\d([-:.]?\d\d)?)?(\D)`)
+	hashed = lazy.Regexp(`^[[:xdigit:]]{32}`)
 )
 
 // homeOf returns the deepest home of a name. Every number and hash in a folder's name counts, since it may stand for a merchant.
@@ -31,13 +32,13 @@ var (
 // SPEC: Folders count as the same if they differ only in a date, or are named after the start of their files' hashes, as restic's are.
 func homeOf(name string) home { return homeAfter(new(lastResult), name) }
 
-func sameDate(dir string) string { return date.ReplaceAllString(dir, "${1}DATE${4}") }
+func sameDate(dir string) string { return date().ReplaceAllString(dir, "${1}DATE${4}") }
 
 func homeAfter(last *lastResult, name string) (h home) {
 	dir, file := path.Split(name)
 	folders := strings.Split(last.of(dir, sameDate), "/")
 	folders = folders[:len(folders)-1]
-	if inner := len(folders) - 1; inner >= 0 && strings.HasPrefix(file, folders[inner]) && hashed.MatchString(file) {
+	if inner := len(folders) - 1; inner >= 0 && strings.HasPrefix(file, folders[inner]) && hashed().MatchString(file) {
 		folders = folders[:inner]
 	}
 	for depth := range min(homeLevels, len(folders)+1) {

@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"hash/crc32"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // This file holds the two ways in which a name goes without a loss: it is renamed, or gives way to the next of its series.
@@ -132,7 +133,7 @@ const (
 	endingShift = 22 // the bits of a series above this are a hash of the name's ending, and 0 without one
 )
 
-var longNumber = regexp.MustCompile(`[[:xdigit:]][[:xdigit:]/:T._-]{6,}[[:xdigit:]]`)
+var longNumber = lazy.Regexp(`[[:xdigit:]][[:xdigit:]/:T._-]{6,}[[:xdigit:]]`)
 
 // unnumbered puts a zero for each run of hexadecimal digits that has a decimal one, or is as long as a short hash.
 func unnumbered(name string) []byte {
@@ -165,7 +166,7 @@ func (r *lastResult) of(folder string, f func(string) string) string {
 }
 
 // undated takes dates and hashes out of a folder's path. A short number stays, since it may stand for a merchant.
-func undated(folder string) string { return longNumber.ReplaceAllString(folder, "0") }
+func undated(folder string) string { return longNumber().ReplaceAllString(folder, "0") }
 
 func seriesOf(it Item) (series, area uint32) { return seriesAfter(new(lastResult), it) }
 

@@ -6,6 +6,7 @@ import (
 	"regexp"
 
 	"holdfast/chunker"
+	"holdfast/internal/lazy"
 )
 
 // This file holds the rule of what counts as a database. A wrong guess costs or saves bytes, and nothing else.
@@ -57,7 +58,7 @@ func isPowerOfTwo(n int) bool { return n > 0 && n&(n-1) == 0 }
 
 var (
 	// beforeSQL matches what tells nothing: white space, lines of dashes, and the block comments that many languages have.
-	beforeSQL = regexp.MustCompile(`^\x{feff}?(?:\s|--+ *\r?\n|/\*(?:[^!M]|M[^!])(?s:.*?)\*/)*`)
+	beforeSQL = lazy.Regexp(`^\x{feff}?(?:\s|--+ *\r?\n|/\*(?:[^!M]|M[^!])(?s:.*?)\*/)*`)
 	// startOfSQL matches a comment of SQL, one that MySQL or MariaDB executes, a command of psql, or a statement.
 	startOfSQL = regexp.MustCompile(`^(?:-- |/\*M?!\d|\\(?:restrict|connect) |` +
 		`(?:ALTER|BEGIN|CHANGE|COPY|CREATE|DELETE|DROP|INSERT|LOCK|PRAGMA|REPLACE|SELECT|SET|START|STOP|USE)[ ;])`)
@@ -65,7 +66,7 @@ var (
 
 // isSQL reports whether a text begins as a script of SQL does, whichever program has written it with which options.
 func isSQL(head []byte) bool {
-	return startOfSQL.Match(head[len(beforeSQL.Find(head)):])
+	return startOfSQL.Match(head[len(beforeSQL().Find(head)):])
 }
 
 // isUncompressedArchive recognizes the custom format of pg_dump without compression. In a compressed one, a changed row

@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -14,6 +13,7 @@ import (
 	"github.com/zeebo/blake3"
 	"golang.org/x/text/unicode/norm"
 
+	"holdfast/internal/lazy"
 	"holdfast/snapshot"
 	"holdfast/snapshot/filesys"
 	"holdfast/store/backupdir"
@@ -177,12 +177,12 @@ func (d *place) elsewhere(name string, why error) (spot, fs.FileInfo, error) {
 }
 
 // otherLike matches what otherName returns, in any case.
-var otherLike = regexp.MustCompile(`~[0-9a-fA-F]{6}`)
+var otherLike = lazy.Regexp(`~[0-9a-fA-F]{6}`)
 
 // reserve reports whether the node called own may have a name in the target. A snapshot may hold
 // the very name that another node is given, also of another snapshot: the first to ask gets it.
 func (d *place) reserve(name, own string) bool {
-	if !strings.Contains(name, "~") || !otherLike.MatchString(name) {
+	if !strings.Contains(name, "~") || !otherLike().MatchString(name) {
 		return true
 	}
 	if d.disk.folds() {

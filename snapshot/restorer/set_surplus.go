@@ -3,10 +3,10 @@ package restorer
 import (
 	"context"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
+	"holdfast/internal/lazy"
 	"holdfast/snapshot"
 )
 
@@ -41,7 +41,7 @@ func (r *restoring) goesFromSet(ctx context.Context, x extra, info fs.FileInfo) 
 		return true
 	}
 	hasContent := info.Mode().IsRegular() || info.Mode()&fs.ModeSymlink != 0 // an empty folder or a socket belongs to no state
-	if hasContent && !gitObject.MatchString(strings.TrimPrefix(item.path, x.set.path)) {
+	if hasContent && !gitObject().MatchString(strings.TrimPrefix(item.path, x.set.path)) {
 		x.set.noteOther(x.rel)
 	}
 	return false
@@ -50,7 +50,7 @@ func (r *restoring) goesFromSet(ctx context.Context, x extra, info fs.FileInfo) 
 // gitObject matches the files that git names by their hash. They change no state of a repository until a reference names them.
 //
 // SPEC: An object of git that no snapshot has stays, and holds nothing back.
-var gitObject = regexp.MustCompile(`^/objects/([0-9a-f]{2}/[0-9a-f]{38,62}|pack/pack-[0-9a-f]{40,64}\.[a-z]+)$`)
+var gitObject = lazy.Regexp(`^/objects/([0-9a-f]{2}/[0-9a-f]{38,62}|pack/pack-[0-9a-f]{40,64}\.[a-z]+)$`)
 
 func (s *restoredSet) noteOther(rel string) {
 	if s.other == "" {

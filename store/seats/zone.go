@@ -2,8 +2,9 @@ package seats
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
+
+	"holdfast/internal/lazy"
 )
 
 // Zone says where a seat of a store is. Its text stands in the node's certificate and in the charter.
@@ -12,11 +13,11 @@ type Zone struct {
 	Disk    int    // from 1; folders on one device have the same number
 }
 
-var zonePattern = regexp.MustCompile(`^own-([0-9a-f]{8})/disk-([1-9][0-9]{0,5})$`)
+var zonePattern = lazy.Regexp(`^own-([0-9a-f]{8})/disk-([1-9][0-9]{0,5})$`)
 
 // ParseZone reads a zone such as own-3fa2b1c9/disk-2. It reports false for the zone of any other node.
 func ParseZone(text string) (Zone, bool) {
-	found := zonePattern.FindStringSubmatch(text)
+	found := zonePattern().FindStringSubmatch(text)
 	if found == nil {
 		return Zone{}, false
 	}
@@ -29,7 +30,7 @@ func (z Zone) String() string { return fmt.Sprintf("%s/disk-%d", networkOf(z.Mac
 func networkOf(store string) string { return "own-" + store }
 
 // IsNetwork reports whether a network's name is one that a store has founded.
-func IsNetwork(name string) bool { return zonePattern.MatchString(name + "/disk-1") }
+func IsNetwork(name string) bool { return zonePattern().MatchString(name + "/disk-1") }
 
 // InOneStore reports whether some zones are all those of the same store.
 func InOneStore(zones []string) bool {

@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/linkguard"
 	"holdfast/seal"
 	"holdfast/snapshot/pieces"
@@ -84,18 +84,18 @@ func readNote(path string) (pieces.Note, error) {
 	return pieces.ParseNote(p)
 }
 
-var digits = regexp.MustCompile(`[0-9]+`)
+var digits = lazy.Regexp(`[0-9]+`)
 
 // series names the sources whose paths differ only in their digits, as those with a date do.
 //
 // SPEC: A new source takes the note of the last new one whose paths differ only in their digits, such as a dated stream.
 func (s *subject) series() (id [16]byte, isOfOne bool) {
 	paths := catalog.Texts(s.common.Paths)
-	if s.job.Carry != nil || !slices.ContainsFunc(paths, digits.MatchString) {
+	if s.job.Carry != nil || !slices.ContainsFunc(paths, digits().MatchString) {
 		return id, false
 	}
 	for i, p := range paths {
-		paths[i] = digits.ReplaceAllString(p, "0")
+		paths[i] = digits().ReplaceAllString(p, "0")
 	}
 	return s.idUnder(s.common.Host, paths...), true
 }

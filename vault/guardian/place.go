@@ -2,10 +2,10 @@ package guardian
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 )
 
@@ -19,7 +19,7 @@ const idPrefix = "baf"
 const idLength = 59
 
 // networkName is the form of a network's name. Anything else after "network" is prose.
-var networkName = regexp.MustCompile(`^[a-z0-9-]+$`)
+var networkName = lazy.Regexp(`^[a-z0-9-]+$`)
 
 // Place says which vault is meant, and where the network is found: what stands beside a
 // secret that people keep.
@@ -52,7 +52,7 @@ func (p *Place) Read(f typed.Field) (err error) {
 		}
 		p.Vault = vault
 	case "network":
-		if name := typed.Plain(f.Value()); p.Network == "" && networkName.MatchString(name) {
+		if name := typed.Plain(f.Value()); p.Network == "" && networkName().MatchString(name) {
 			p.Network = name
 		}
 	case "bootstrap":

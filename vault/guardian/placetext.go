@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 )
 
@@ -41,7 +42,7 @@ func onlyOne(all []typed.Field, key string) []typed.Field {
 var (
 	// printedID is the page's label and the beginning of an ID that is not shortened with dots.
 	printedID    = regexp.MustCompile(`(?i)\bvault[ -]id:? ?(` + idPrefix + `\w*)\.?$`)
-	addressStart = regexp.MustCompile(`^/(ip[46]|dns[46]?)/`)
+	addressStart = lazy.Regexp(`^/(ip[46]|dns[46]?)/`)
 )
 
 // printedVault returns the ID after "Vault ID"; zero if there is none, a damaged one, or two.
@@ -63,7 +64,7 @@ func printedVault(text string) ident.CID {
 func printedAddresses(text string) (out []typed.Field) {
 	words, lines := wordsAndLines(text)
 	for i, word := range words {
-		if addressStart.MatchString(word) && len(out) < MaxAddrs {
+		if addressStart().MatchString(word) && len(out) < MaxAddrs {
 			out = append(out, typed.Field{Key: "bootstrap", Line: lines[i], Rest: words[i:]})
 		}
 	}

@@ -3,11 +3,11 @@ package guardian
 import (
 	"encoding/base32"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 )
 
@@ -42,7 +42,7 @@ func (s Share) Code() string {
 var misread = strings.NewReplacer("0", "o", "1", "l", "8", "b")
 
 // listed is the number before a row of groups: "2. aeaqe-a7ad6".
-var listed = regexp.MustCompile(`(?m)(^|\s)[0-9]{1,2}[.)](\s|$)`)
+var listed = lazy.Regexp(`(?m)(^|\s)[0-9]{1,2}[.)](\s|$)`)
 
 // ParseCode finds what Code writes in a text, whatever the case, the grouping, and the
 // prose around it. It is taken only if its checksum fits. The error is ErrShare; of the
@@ -51,7 +51,7 @@ func ParseCode(text string) (Share, error) {
 	if len(text) > shareLimit {
 		return Share{}, fmt.Errorf("%w: longer than %d bytes", ErrShare, shareLimit)
 	}
-	text = strings.ToLower(typed.Plain(listed.ReplaceAllString(text, " ")))
+	text = strings.ToLower(typed.Plain(listed().ReplaceAllString(text, " ")))
 	groups := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	found := codes(groups)
 	if len(found) == 0 { // only now: a wrapped code may leave its own digits alone on a line
@@ -68,10 +68,10 @@ func ParseCode(text string) (Share, error) {
 
 func isListNumber(s string) bool { return len(s) <= 2 && strings.Trim(s, "0123456789") == "" }
 
-var shareStart = regexp.MustCompile(`(?i)share: |(^|\s)ae[a-z2-7]{3}[\s-]+[a-z0-9]{5}\b`)
+var shareStart = lazy.Regexp(`(?i)share: |(^|\s)ae[a-z2-7]{3}[\s-]+[a-z0-9]{5}\b`)
 
 // LooksLikeShare reports whether a text that cannot be read was probably meant as a share.
-func LooksLikeShare(text string) bool { return shareStart.MatchString(text) }
+func LooksLikeShare(text string) bool { return shareStart().MatchString(text) }
 
 // codeLetters is how long a code is without dashes.
 const codeLetters = codeSize * 8 / 5

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 )
@@ -23,7 +23,7 @@ var ErrNoJob = errors.New("no such job")
 var ErrEmpty = errors.New("there is no job; begin one with a line such as [jobs.shop]")
 
 // A name becomes part of tags, units and files, also on disks that ignore case.
-var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
+var validName = lazy.Regexp(`^[a-z0-9][a-z0-9_-]{0,63}$`)
 
 // EnvConfig is the variable that names another file with jobs.
 const EnvConfig = "HOLDFAST_CONFIG"
@@ -103,7 +103,7 @@ func parse(file string, data []byte) (Config, error) {
 	c := Config{File: file}
 	for _, name := range slices.Sorted(maps.Keys(tables)) {
 		table, ok := tables[name].(map[string]any)
-		if !ok || !validName.MatchString(name) {
+		if !ok || !validName().MatchString(name) {
 			return Config{}, fmt.Errorf("%q is not a job: write [jobs.NAME], with up to 64 small letters, digits, dashes and underscores", name)
 		}
 		own := section{file: file, job: "jobs." + name + ".", places: places, found: map[string]Setting{}}

@@ -130,7 +130,7 @@ func (b Book) dueHooks(job string) []Hook {
 // a machine that has lost power. An after hook that fails stays due until the next run. Unmount is tried once,
 // since a restart has unmounted the disk already.
 func (b Book) Finish(ctx context.Context, job string, load func() (Job, error), free func(next Hook)) (due []Hook, err error) {
-	if !validName.MatchString(job) || len(b.dueHooks(job)) == 0 {
+	if !validName().MatchString(job) || len(b.dueHooks(job)) == 0 {
 		return nil, nil
 	}
 	lock := b.lock(job)

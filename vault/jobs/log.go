@@ -16,7 +16,7 @@ type Logged struct {
 
 // Log returns a job's last runs, the newest first. No alarm rests on it, so it is empty if it cannot be read.
 func (b Book) Log(job string) (runs []Logged) {
-	if !validName.MatchString(job) || b.read(job, logFile, &runs) != nil {
+	if !validName().MatchString(job) || b.read(job, logFile, &runs) != nil {
 		return nil
 	}
 	return runs

@@ -2,19 +2,20 @@ package jobs
 
 import (
 	"errors"
-	"regexp"
 	"strconv"
 	"time"
+
+	"holdfast/internal/lazy"
 )
 
 // vaultKey matches a line that sets the key vault to a plain text.
-var vaultKey = regexp.MustCompile(`(?m)^(\s*(?:[\w.-]+\.)?vault\s*=\s*)(?:"([\w.-]*)"|'([\w.-]*)')`)
+var vaultKey = lazy.Regexp(`(?m)^(\s*(?:[\w.-]+\.)?vault\s*=\s*)(?:"([\w.-]*)"|'([\w.-]*)')`)
 
 // WithVault returns the draft with a name in place of each value of the key vault that isOld accepts. Stale are the
 // jobs that still have such a value, because it is written in an unusual form.
 func (d Draft) WithVault(name string, isOld func(ref string) bool) (next Draft, changed bool, stale []string, err error) {
-	text := vaultKey.ReplaceAllStringFunc(d.text, func(line string) string {
-		if m := vaultKey.FindStringSubmatch(line); isOld(m[2] + m[3]) {
+	text := vaultKey().ReplaceAllStringFunc(d.text, func(line string) string {
+		if m := vaultKey().FindStringSubmatch(line); isOld(m[2] + m[3]) {
 			return m[1] + strconv.Quote(name)
 		}
 		return line

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 )
@@ -59,10 +60,10 @@ const longestSchedule = 1000
 const timeOfDay = `([01]?\d|2[0-3]):([0-5]\d)`
 
 var (
-	hourlyAt   = regexp.MustCompile(`^hourly(?: :([0-5]\d))?$`)
+	hourlyAt   = lazy.Regexp(`^hourly(?: :([0-5]\d))?$`)
 	daysAt     = regexp.MustCompile(`^(?:(.+?) )??(?:at )?(` + timeOfDay + `(?:(?:, ?| and | )` + timeOfDay + `)*)$`)
 	oneTime    = regexp.MustCompile(timeOfDay)
-	cronFields = regexp.MustCompile(`^@|^\S*=|^[\d*][^:]* [^:]*$`)
+	cronFields = lazy.Regexp(`^@|^\S*=|^[\d*][^:]* [^:]*$`)
 
 	errNoForm = errors.New(`write "daily 03:30", "daily 03:30, 15:30", "mon-fri 22:00", "monthly 1 04:00" (days 1 to 28), "hourly :15", ` +
 		`"every 6h" with a step that divides an hour or a day, or a cron expression such as "30 3 * * 1-5"`)
@@ -74,7 +75,7 @@ func ParseSchedule(text string) (Schedule, error) {
 	if len(plain) > longestSchedule {
 		return Schedule{}, fmt.Errorf("the schedule is longer than %d bytes; a cron expression may be shorter", longestSchedule)
 	}
-	if m := hourlyAt.FindStringSubmatch(plain); m != nil {
+	if m := hourlyAt().FindStringSubmatch(plain); m != nil {
 		return Hourly(number(m[1])), nil
 	}
 	var all timer.Calendar
@@ -90,7 +91,7 @@ func ParseSchedule(text string) (Schedule, error) {
 }
 
 func parseCalendar(text string) (timer.Calendar, error) {
-	if m := hourlyAt.FindStringSubmatch(text); m != nil {
+	if m := hourlyAt().FindStringSubmatch(text); m != nil {
 		return Hourly(number(m[1])).Calendar(), nil
 	}
 	if m := daysAt.FindStringSubmatch(text); m != nil {
@@ -100,7 +101,7 @@ func parseCalendar(text string) (timer.Calendar, error) {
 	if step, found := strings.CutPrefix(text, "every "); found {
 		return parseStep(step)
 	}
-	if cronFields.MatchString(text) {
+	if cronFields().MatchString(text) {
 		t, err := timer.ParseCron(text)
 		return timer.Calendar{t}, err
 	}

@@ -66,7 +66,7 @@ func (b Book) Look(now time.Time) (all []State) {
 // State returns one job, and whether there is any record of it.
 func (b Book) State(job string, now time.Time) (s State, known bool) {
 	s = State{Name: job, Now: now}
-	if !validName.MatchString(job) {
+	if !validName().MatchString(job) {
 		return s, false
 	}
 	s.Unread = errors.Join(b.read(job, setupFile, &s.Setup), b.read(job, timerFile, &s.Timer), b.readRuns(job, &s.Runs))

@@ -51,7 +51,7 @@ func (d Draft) WithTable(job string, edits ...Edit) (Draft, error) {
 }
 
 // ValidName reports whether a job can have a name.
-func ValidName(name string) bool { return validName.MatchString(name) }
+func ValidName(name string) bool { return validName().MatchString(name) }
 
 // NameInTag returns the job whose snapshots have a tag.
 func NameInTag(tag string) (name string, ok bool) {

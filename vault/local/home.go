@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"sort"
 	"strings"
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/linkguard"
 	"holdfast/internal/typed"
@@ -33,11 +33,11 @@ var (
 	ErrName      = errkind.New(errkind.Invalid, "not a name for a vault: use 1 to 64 letters, digits, dots, dashes and underscores")
 )
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$`)
+var validName = lazy.Regexp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$`)
 
 // CheckName says whether a vault may be called name on this machine.
 func CheckName(name string) error {
-	if !validName.MatchString(name) {
+	if !validName().MatchString(name) {
 		return fmt.Errorf("%w (%q)", ErrName, name)
 	}
 	return nil
@@ -60,7 +60,7 @@ func (h Home) Names() ([]string, error) {
 	}
 	var names []string
 	for _, e := range entries {
-		if e.IsDir() && validName.MatchString(e.Name()) && h.Taken(e.Name()) {
+		if e.IsDir() && validName().MatchString(e.Name()) && h.Taken(e.Name()) {
 			names = append(names, e.Name())
 		}
 	}

@@ -3,12 +3,12 @@ package local
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 	"holdfast/seal"
 	"holdfast/vault/guardian"
@@ -151,8 +151,8 @@ func kitKeys(text string) []string {
 }
 
 // token is a word or an ID, without the number before it.
-var token = regexp.MustCompile(`\pL[\pL\d]*`)
+var token = lazy.Regexp(`\pL[\pL\d]*`)
 
 // wordsAlone reports whether a text is too short for more than 24 words and a label. It has no fields
 // then, though a line may look like one: vault, phrase, name and network are in the word list.
-func wordsAlone(text string) bool { return len(token.FindAllString(text, 26)) <= 25 }
+func wordsAlone(text string) bool { return len(token().FindAllString(text, 26)) <= 25 }

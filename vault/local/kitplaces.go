@@ -2,11 +2,11 @@ package local
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/shell"
 )
 
@@ -14,7 +14,7 @@ import (
 const maxPlaces, maxPlaceBytes = 16, 400
 
 // placeLine is a line that names a disk or a copy: a path of any system, or the address of a bucket or of a friend.
-var placeLine = regexp.MustCompile(`(?m)^[ \t]*(disk|copy): +((?:/|\\\\|[A-Za-z]:\\|s3:|friend:).*?)[ \t\r]*$`)
+var placeLine = lazy.Regexp(`(?m)^[ \t]*(disk|copy): +((?:/|\\\\|[A-Za-z]:\\|s3:|friend:).*?)[ \t\r]*$`)
 
 // fitting leaves out the places that a reader could take for another field, or that would not print as they are.
 func fitting(places []string) (fit []string) {
@@ -29,7 +29,7 @@ func fitting(places []string) (fit []string) {
 
 func (k *Kit) readPlaces(text string) {
 	found := map[string][]string{}
-	for _, m := range placeLine.FindAllStringSubmatch(text, -1) {
+	for _, m := range placeLine().FindAllStringSubmatch(text, -1) {
 		found[m[1]] = append(found[m[1]], m[2])
 	}
 	k.Disks, k.Copies = fitting(found["disk"]), fitting(found["copy"])

@@ -6,10 +6,10 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/inuse"
 	"holdfast/internal/system/sockets"
 )
@@ -94,19 +94,19 @@ func addressOf(product, program, dir string, args []string, variable func(string
 		host := flagValue(args, "--host", "-h")
 		return parseAddress(host[strings.IndexByte(host, '/')+1:]).or(urlIn(args, "mongodb")) // after the name of a replica set
 	case product == inuse.SQLServer:
-		return address{host: sqlServerHost.FindStringSubmatch(cmp.Or(flagValue(args, "-S"), variable("SQLCMDSERVER")))[1]}
+		return address{host: sqlServerHost().FindStringSubmatch(cmp.Or(flagValue(args, "-S"), variable("SQLCMDSERVER")))[1]}
 	}
 	return firebirdAddress(args)
 }
 
 // sqlServerHost matches any text, and finds the host in [PROTOCOL:]HOST[\INSTANCE][,PORT].
-var sqlServerHost = regexp.MustCompile(`^(?:(?:tcp|np|lpc|admin):)?\\*([^\\,]*)`)
+var sqlServerHost = lazy.Regexp(`^(?:(?:tcp|np|lpc|admin):)?\\*([^\\,]*)`)
 
 // postgresAddress follows libpq: a connection string counts more than the flags, and a service more than the variables.
 func postgresAddress(args []string, variable func(string) string) address {
 	inString := map[string]string{}
 	for _, arg := range args {
-		for _, m := range postgresSetting.FindAllStringSubmatch(arg, -1) {
+		for _, m := range postgresSetting().FindAllStringSubmatch(arg, -1) {
 			inString[m[1]] = m[2]
 		}
 	}
@@ -122,7 +122,7 @@ func postgresAddress(args []string, variable func(string) string) address {
 }
 
 // postgresSetting matches in a word of a connection string, and in the query of a URL.
-var postgresSetting = regexp.MustCompile(`(?:^(?:-d|--dbname=)?|[?&])(host|hostaddr|port|service)='?([^&']+)`)
+var postgresSetting = lazy.Regexp(`(?:^(?:-d|--dbname=)?|[?&])(host|hostaddr|port|service)='?([^&']+)`)
 
 func mysqlAddress(dir string, args []string, variable func(string) string) address {
 	a := address{flagValue(args, "--host", "-h"), flagValue(args, "--port", "-P"), flagValue(args, "--socket", "-S")}
@@ -140,12 +140,12 @@ func mysqlAddress(dir string, args []string, variable func(string) string) addre
 }
 
 // firebirdHost matches HOST[/PORT]:DATABASE. A single letter is a drive.
-var firebirdHost = regexp.MustCompile(`^(\w[\w.-]+)(?:/\w+)?:`)
+var firebirdHost = lazy.Regexp(`^(\w[\w.-]+)(?:/\w+)?:`)
 
 func firebirdAddress(args []string) address {
 	for i, arg := range args {
 		isPassword := i > 0 && strings.HasPrefix(strings.ToLower(args[i-1]), "-p")
-		if m := firebirdHost.FindStringSubmatch(arg); m != nil && !isPassword && !strings.Contains(arg, "://") {
+		if m := firebirdHost().FindStringSubmatch(arg); m != nil && !isPassword && !strings.Contains(arg, "://") {
 			return address{host: m[1]}
 		}
 	}

@@ -6,10 +6,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"holdfast/internal/lazy"
 )
 
 // This file finds a dump in a command, in a hook, or in a script that one of them runs. It reads only as much of the
@@ -50,7 +51,7 @@ func (s search) expand(word string) string {
 	})
 }
 
-var assignment = regexp.MustCompile(`^[A-Za-z_]\w*=`)
+var assignment = lazy.Regexp(`^[A-Za-z_]\w*=`)
 
 // inText reports whether one of a shell's commands dumps the server.
 func (s search) inText(text string) bool {
@@ -76,7 +77,7 @@ func onlySets(words []string) bool {
 	if slices.Contains([]string{"export", "readonly", "local", "set"}, words[0]) {
 		return true
 	}
-	return !slices.ContainsFunc(words, func(word string) bool { return !assignment.MatchString(word) })
+	return !slices.ContainsFunc(words, func(word string) bool { return !assignment().MatchString(word) })
 }
 
 func (s search) ownVariables() map[string]string {
@@ -87,7 +88,7 @@ func (s search) ownVariables() map[string]string {
 
 // assign reports whether a word sets a variable, and then sets it.
 func (s search) assign(word string) bool {
-	if !assignment.MatchString(word) {
+	if !assignment().MatchString(word) {
 		return false
 	}
 	name, value, _ := strings.Cut(word, "=")

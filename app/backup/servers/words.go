@@ -3,12 +3,14 @@ package servers
 import (
 	"regexp"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // token matches a comment, a continued line, a word with its quotes, or what ends a command.
 var token = regexp.MustCompile(`#.*|\\\r?\n|(?:"(?:[^"\\]|\\(?s:.))*"|'[^']*'|\\[^\r\n]|[^\s;&|()` + "`" + `"'\\])+|[\n;&|()` + "`" + `]`)
 
-var quoted = regexp.MustCompile(`"(?:[^"\\]|\\(?s:.))*"|'[^']*'`)
+var quoted = lazy.Regexp(`"(?:[^"\\]|\\(?s:.))*"|'[^']*'`)
 
 // splitCommands returns the words of each simple command in a shell's text, without their quotes. None is empty.
 func splitCommands(text string) (commands [][]string) {
@@ -17,7 +19,7 @@ func splitCommands(text string) (commands [][]string) {
 		switch {
 		case t[0] == '#', strings.TrimSpace(t) == `\`:
 		case !strings.Contains("\n;&|()`", t):
-			words = append(words, quoted.ReplaceAllStringFunc(t, func(q string) string { return q[1 : len(q)-1] }))
+			words = append(words, quoted().ReplaceAllStringFunc(t, func(q string) string { return q[1 : len(q)-1] }))
 		case len(words) > 0:
 			commands = append(commands, words)
 			words = nil

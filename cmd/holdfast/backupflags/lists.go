@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/workdir"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
@@ -37,19 +37,19 @@ func ReadList(a *cli.App, origin Origin, name string, limits ListLimits) ([]byte
 
 var (
 	// secretLine is the line of a kit or a key file that has the secret, even a damaged one.
-	secretLine = regexp.MustCompile(`(?mi)^\s*(phrase:(\s+[a-z]+){12}|(secret:|holdfast-key: \w+)\s+[a-z0-9+/]{40})`)
+	secretLine = lazy.Regexp(`(?mi)^\s*(phrase:(\s+[a-z]+){12}|(secret:|holdfast-key: \w+)\s+[a-z0-9+/]{40})`)
 	// pathLine is a line with a path or a pattern, whose parts may be in the word list.
-	pathLine = regexp.MustCompile(`(?m)^.*[/\\*].*$`)
+	pathLine = lazy.Regexp(`(?m)^.*[/\\*].*$`)
 )
 
 // HoldsSecret reports whether a file begins with a kit, the 24 words, a share or a key.
 func HoldsSecret(p []byte) bool {
 	const head = 16 << 10
 	text := typed.Scanned(typed.Letter(p[:min(len(p), head)]))
-	if _, err := guardian.ParseCode(text); err == nil || secretLine.MatchString(text) {
+	if _, err := guardian.ParseCode(text); err == nil || secretLine().MatchString(text) {
 		return true
 	}
-	e, err := seal.ParsePhrase(pathLine.ReplaceAllString(text, ""))
+	e, err := seal.ParsePhrase(pathLine().ReplaceAllString(text, ""))
 	// The checksum has 8 bits, and may fit names that repeat a few words, such as image1.raw.
 	const leastDistinct = 18
 	return err == nil && len(slices.Compact(slices.Sorted(strings.FieldsSeq(e.Phrase())))) >= leastDistinct

@@ -2,13 +2,14 @@ package cli
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"holdfast/internal/lazy"
 )
 
 // StrictValues has a command, and those below it, refuse empty choices and read counts as decimal.
@@ -104,11 +105,11 @@ func readAsDecimal(f *pflag.Flag) {
 // Decimal is the value of an integer flag that ignores leading zeros.
 type Decimal struct{ pflag.Value }
 
-var leadingZeros = regexp.MustCompile(`^([+-]?)0+([0-9])`)
+var leadingZeros = lazy.Regexp(`^([+-]?)0+([0-9])`)
 
 // Set reads what was typed.
 func (f Decimal) Set(text string) error {
-	err := f.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+	err := f.Value.Set(leadingZeros().ReplaceAllString(text, "$1$2"))
 	switch {
 	case err == nil:
 		return nil

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"iter"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/ident"
+	"holdfast/internal/lazy"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/keyfile"
 	"holdfast/internal/typed"
@@ -32,7 +32,7 @@ const maxList = 1 << 20
 const addressForm = "/ip4/192.0.2.1/tcp/4710/p2p/12D3Koo..."
 
 // addressLike is what a warning may repeat of a file. Any other text may be the words, a share or a key.
-var addressLike = regexp.MustCompile(`/(ip[46]|dns[46]?|tcp|p2p)/|^[\w-]+\.[\w.-]+:\d+$`)
+var addressLike = lazy.Regexp(`/(ip[46]|dns[46]?|tcp|p2p)/|^[\w-]+\.[\w.-]+:\d+$`)
 
 // Addresses reads --bootstrap: multiaddrs, the line of holdfast node address, or files with these.
 func (a *App) Addresses(given []string) ([]string, error) {
@@ -83,13 +83,13 @@ func addressLine(text []byte) (addrs []string, is bool, err error) {
 }
 
 // hostPort matches HOST:PORT, which names no node key.
-var hostPort = regexp.MustCompile(`^([\pL\d.-]+|\[[\da-fA-F:.]+\]):\d{1,5}$`)
+var hostPort = lazy.Regexp(`^([\pL\d.-]+|\[[\da-fA-F:.]+\]):\d{1,5}$`)
 
 // ReadAddresses reads a file with an address a line, or a kit. A damaged one is named, and
 // the others are taken.
 func (a *App) ReadAddresses(path string) ([]string, error) {
 	p, err := typed.ReadFile(path, maxList)
-	if err != nil && hostPort.MatchString(path) {
+	if err != nil && hostPort().MatchString(path) {
 		return nil, exit.BadValue("bootstrap", fmt.Errorf("%q lacks the node's key, without which any machine could answer in its place; give a whole address, such as %s, which holdfast node status prints on that node", path, addressForm))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
@@ -107,7 +107,7 @@ func (a *App) ReadAddresses(path string) ([]string, error) {
 		switch {
 		case p2p.CheckAddress(addr) == nil:
 			out = append(out, addr)
-		case addressLike.MatchString(addr):
+		case addressLike().MatchString(addr):
 			a.Warn("--bootstrap: %s: line %d: %.120q is not a complete node address, such as %s", path, n, addr, addressForm)
 		case n != named:
 			named = n

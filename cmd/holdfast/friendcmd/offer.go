@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/internal/lazy"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/linkguard"
@@ -26,7 +26,7 @@ const (
 )
 
 // spaceName is safe in the name of a folder on every system.
-var spaceName = regexp.MustCompile(`^[\pL\pN][\pL\pM\pN_-]{0,31}$`)
+var spaceName = lazy.Regexp(`^[\pL\pN][\pL\pM\pN_-]{0,31}$`)
 
 // makeOffer can be repeated. The line comes last, when the service listens.
 func (k *keeping) makeOffer(ctx context.Context) error {

@@ -30,7 +30,7 @@ func (k *keeping) rename(_ context.Context, s friend.Space) error {
 }
 
 func checkName(flag, name string) error {
-	if !spaceName.MatchString(name) {
+	if !spaceName().MatchString(name) {
 		return exit.Usagef("%s: %.40q is not a word of up to 32 letters, digits and dashes, such as anna", flag, name)
 	}
 	return nil

@@ -3,7 +3,6 @@ package root
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/lazy"
 	"holdfast/internal/prose"
 )
 
@@ -136,7 +136,7 @@ func describe(text string, width int) (lines []string) {
 			paragraph = append(paragraph, line)
 			continue
 		}
-		if flush(); tableRow.MatchString(line) {
+		if flush(); tableRow().MatchString(line) {
 			lines = append(lines, fitRow(line, width)...)
 		} else {
 			lines = append(lines, line)
@@ -147,12 +147,12 @@ func describe(text string, width int) (lines []string) {
 }
 
 // tableRow finds an indented term, and its description after a gap.
-var tableRow = regexp.MustCompile(`^( +\S.*?)( {2,})(\S.*)$`)
+var tableRow = lazy.Regexp(`^( +\S.*?)( {2,})(\S.*)$`)
 
 // fitRow wraps a description in its column. The column begins within two fifths of the width, and a term
 // that is too long for that gets a line of its own.
 func fitRow(line string, width int) (lines []string) {
-	m := tableRow.FindStringSubmatch(line)
+	m := tableRow().FindStringSubmatch(line)
 	if m == nil {
 		indent := len(line) - len(strings.TrimLeft(line, " "))
 		return prose.Fold(line, strings.Repeat(" ", 2*indent), width)

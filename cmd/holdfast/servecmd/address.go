@@ -2,7 +2,6 @@ package servecmd
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,9 +9,10 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/gateway"
+	"holdfast/internal/lazy"
 )
 
-var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9])?$`)
+var hostName = lazy.Regexp(`^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9])?$`)
 
 // addressFlags say where a door listens.
 type addressFlags struct {
@@ -35,7 +35,7 @@ func (f addressFlags) address() (at gateway.Address, err error) {
 	}
 	at = gateway.Address{Listen: f.listen, CertFile: cli.Absolute(f.cert), KeyFile: cli.Absolute(f.key), AllowPlain: f.plain}
 	for _, d := range f.domains {
-		if d = strings.ToLower(d); !hostName.MatchString(d) {
+		if d = strings.ToLower(d); !hostName().MatchString(d) {
 			return at, exit.Usagef("--domain: %q is not a host name without scheme and port, such as s3.example.com", d)
 		}
 		at.Domains = append(at.Domains, d)

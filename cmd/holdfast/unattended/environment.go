@@ -2,11 +2,11 @@ package unattended
 
 import (
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/lazy"
 )
 
 // keptVariables decide how a message is delivered, which server a dump reads, and how this program behaves. None holds
@@ -36,16 +36,16 @@ func ShellEnv(withPath bool) (env []string) {
 }
 
 var (
-	usedVariable = regexp.MustCompile(`\$\{?([A-Za-z_]\w*)`)
+	usedVariable = lazy.Regexp(`\$\{?([A-Za-z_]\w*)`)
 	// givenVariable matches those that every scheduler or holdfast itself sets.
-	givenVariable = regexp.MustCompile(`^(PATH|HOME|USER|LOGNAME|SHELL|PWD|HOLDFAST_\w+)$`)
+	givenVariable = lazy.Regexp(`^(PATH|HOME|USER|LOGNAME|SHELL|PWD|HOLDFAST_\w+)$`)
 )
 
 // WarnUnkept names the variables that users' commands read, and that only this shell has. They may be secrets, so they are not kept.
 func WarnUnkept(a *cli.App, commands ...string) {
 	var names []string
-	for _, m := range usedVariable.FindAllStringSubmatch(strings.Join(commands, "\n"), -1) {
-		if os.Getenv(m[1]) != "" && !givenVariable.MatchString(m[1]) && !slices.Contains(strings.Fields(keptVariables), m[1]) {
+	for _, m := range usedVariable().FindAllStringSubmatch(strings.Join(commands, "\n"), -1) {
+		if os.Getenv(m[1]) != "" && !givenVariable().MatchString(m[1]) && !slices.Contains(strings.Fields(keptVariables), m[1]) {
 			names = append(names, "$"+m[1])
 		}
 	}

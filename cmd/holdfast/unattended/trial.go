@@ -40,7 +40,7 @@ func AsTimer(try func() error) error {
 }
 
 func reachesTimer(name string) bool {
-	return givenVariable.MatchString(name) || slices.Contains(strings.Fields(keptVariables+" "+sessionVariables), name)
+	return givenVariable().MatchString(name) || slices.Contains(strings.Fields(keptVariables+" "+sessionVariables), name)
 }
 
 func setAll(env []string) {

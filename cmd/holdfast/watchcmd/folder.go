@@ -3,11 +3,11 @@ package watchcmd
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/shell"
 )
 
@@ -27,12 +27,14 @@ func fromHere(command string) string {
 }
 
 // changeOfFolder matches no path with a variable: a change into a restored folder decides what a drill checks.
-var changeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'$])+; |cd /d "[^"%]*"& )+`)
+var changeOfFolder = lazy.Regexp(`^(cd ('[^']*'|\\'|[^\s;'$])+; |cd /d "[^"%]*"& )+`)
 
 // withoutFolder returns a command without what fromHere puts before it.
-func withoutFolder(command string) string { return changeOfFolder.ReplaceAllString(command, "") }
+func withoutFolder(command string) string { return changeOfFolder().ReplaceAllString(command, "") }
 
-var anyChangeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'])+; )+`)
+var anyChangeOfFolder = lazy.Regexp(`^(cd ('[^']*'|\\'|[^\s;'])+; )+`)
 
 // withoutAnyFolder returns the text by which a drill log that names no folder knows a command.
-func withoutAnyFolder(command string) string { return anyChangeOfFolder.ReplaceAllString(command, "") }
+func withoutAnyFolder(command string) string {
+	return anyChangeOfFolder().ReplaceAllString(command, "")
+}

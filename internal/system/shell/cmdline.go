@@ -2,15 +2,16 @@ package shell
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 var (
-	cmdAssignment = regexp.MustCompile(`(?i)(?:^|[\s@(&|])set\s+(?:/[ap]\s+)?"?(\w+)\s*=`)
-	cmdNoOperator = regexp.MustCompile(`"[^"]*"|\^.|[<>]&|&&`)
-	cmdVariable   = regexp.MustCompile(`%(\w+)(:[^%]*)?%`)
+	cmdAssignment = lazy.Regexp(`(?i)(?:^|[\s@(&|])set\s+(?:/[ap]\s+)?"?(\w+)\s*=`)
+	cmdNoOperator = lazy.Regexp(`"[^"]*"|\^.|[<>]&|&&`)
+	cmdVariable   = lazy.Regexp(`%(\w+)(:[^%]*)?%`)
 )
 
 // cmdLine joins a hook's lines for cmd.exe, where a comment, an if and a for reach to the end of the line.
@@ -29,14 +30,14 @@ func cmdLine(hook string) (line string, delayed bool) {
 			line = "(" + line + ")"
 		}
 		plain = append(plain, line)
-		late = append(late, cmdVariable.ReplaceAllStringFunc(escapeBangs(line), func(use string) string {
-			if !slices.Contains(set, strings.ToLower(cmdVariable.FindStringSubmatch(use)[1])) {
+		late = append(late, cmdVariable().ReplaceAllStringFunc(escapeBangs(line), func(use string) string {
+			if !slices.Contains(set, strings.ToLower(cmdVariable().FindStringSubmatch(use)[1])) {
 				return use
 			}
 			delayed = true
 			return "!" + strings.Trim(use, "%") + "!"
 		}))
-		for _, m := range cmdAssignment.FindAllStringSubmatch(line, -1) {
+		for _, m := range cmdAssignment().FindAllStringSubmatch(line, -1) {
 			set = append(set, strings.ToLower(m[1]))
 		}
 	}
@@ -48,7 +49,7 @@ func cmdLine(hook string) (line string, delayed bool) {
 
 // bindsLooser reports whether a line has || or a lone &, which would take in the lines that are joined to it by &&.
 func bindsLooser(line string) bool {
-	bare := cmdNoOperator.ReplaceAllString(line, "")
+	bare := cmdNoOperator().ReplaceAllString(line, "")
 	return strings.Contains(bare, "||") || strings.Contains(bare, "&")
 }
 

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 const confinement = `
@@ -67,13 +68,13 @@ func (s Service) Unit() string {
 	return b.String() + "\n[Install]\nWantedBy=" + servicesTarget(s.User) + "\n"
 }
 
-var plainWord = regexp.MustCompile(`^[\w/.-]+$`)
+var plainWord = lazy.Regexp(`^[\w/.-]+$`)
 
 // plainWords is unitWords without quotes where none are needed.
 func plainWords(texts ...string) string {
 	words := make([]string, len(texts))
 	for i, text := range texts {
-		if words[i] = text; !plainWord.MatchString(text) {
+		if words[i] = text; !plainWord().MatchString(text) {
 			words[i] = unitWords(texts[i : i+1])
 		}
 	}

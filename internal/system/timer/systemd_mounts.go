@@ -2,8 +2,9 @@ package timer
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"holdfast/internal/lazy"
 )
 
 // mountLines makes a machine's service start after the disk with its data. systemd never starts a service again whose
@@ -15,11 +16,11 @@ func (s Service) mountLines() string {
 	return fmt.Sprintf("Wants=%s\nAfter=%[1]s\n", strings.Join(mountUnits(s.Data), " "))
 }
 
-var escapedInUnitName = regexp.MustCompile(`^\.|[^\w:./]`)
+var escapedInUnitName = lazy.Regexp(`^\.|[^\w:./]`)
 
 // mountUnits names the mounts that a folder and those above it would have. systemd ignores those that do not exist.
 func mountUnits(dir string) (units []string) {
-	escaped := escapedInUnitName.ReplaceAllStringFunc(strings.Trim(dir, "/"), func(char string) (hex string) {
+	escaped := escapedInUnitName().ReplaceAllStringFunc(strings.Trim(dir, "/"), func(char string) (hex string) {
 		for _, b := range []byte(char) {
 			hex += fmt.Sprintf(`\x%02x`, b)
 		}

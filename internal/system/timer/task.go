@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"html"
-	"regexp"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"holdfast/internal/lazy"
 )
 
 // tasks is the Task Scheduler of Windows.
@@ -81,8 +82,8 @@ func taskScript(t Timer) string {
 }
 
 var (
-	beforeQuote = regexp.MustCompile(`(\\*)("|$)`)
-	cmdSpecial  = regexp.MustCompile(`["^&|<>()]`)
+	beforeQuote = lazy.Regexp(`(\\*)("|$)`)
+	cmdSpecial  = lazy.Regexp(`["^&|<>()]`)
 )
 
 // batchWords quotes for both readers of a command line: cmd, and then the program. They disagree on which
@@ -90,9 +91,9 @@ var (
 func batchWords(args []string) string {
 	words := make([]string, len(args))
 	for i, arg := range args {
-		words[i] = `"` + strings.ReplaceAll(beforeQuote.ReplaceAllString(arg, "$1$1$2"), `"`, `\"`) + `"`
+		words[i] = `"` + strings.ReplaceAll(beforeQuote().ReplaceAllString(arg, "$1$1$2"), `"`, `\"`) + `"`
 		if strings.Contains(arg, `"`) {
-			words[i] = cmdSpecial.ReplaceAllString(words[i], "^$0")
+			words[i] = cmdSpecial().ReplaceAllString(words[i], "^$0")
 		}
 	}
 	return strings.Join(words, " ")

@@ -1,14 +1,15 @@
 package tomlfile
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"holdfast/internal/lazy"
 )
 
 // curly is a string that a web page or a word processor has put between typographic quotes.
-var curly = regexp.MustCompile(`^(?:[“”„]([^“”„"\n]*)[“”"]|[‘’‚]([^‘’‚'\n]*)[‘’'])`)
+var curly = lazy.Regexp(`^(?:[“”„]([^“”„"\n]*)[“”"]|[‘’‚]([^‘’‚'\n]*)[‘’'])`)
 
 // withPlainSyntax repairs what pasting does to the text between strings and comments: special spaces become plain
 // ones, invisible characters go, and typographic quotes become straight. TOML allows none of these there, so a valid
@@ -31,7 +32,7 @@ func withPlainSyntax(text string) string {
 		case unicode.Is(unicode.Cf, r):
 		default:
 			straight := text[:n]
-			if m := curly.FindStringSubmatch(text); m != nil {
+			if m := curly().FindStringSubmatch(text); m != nil {
 				if straight, n = `'`+m[2]+`'`, len(m[0]); m[1] != "" {
 					straight = `"` + m[1] + `"`
 				}

@@ -7,10 +7,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/system/sockets"
 )
 
@@ -24,7 +24,7 @@ const (
 // ErrPlace says that a text names no place for a pointer.
 var ErrPlace = errors.New("not a DNS name such as holdfast.example.com, or an http or https URL without a password")
 
-var dnsName = regexp.MustCompile(`^([A-Za-z0-9_-]{1,63}\.)+[A-Za-z][A-Za-z0-9-]{0,62}\.?$`)
+var dnsName = lazy.Regexp(`^([A-Za-z0-9_-]{1,63}\.)+[A-Za-z][A-Za-z0-9-]{0,62}\.?$`)
 
 // Place is where a pointer is published.
 type Place struct {
@@ -34,7 +34,7 @@ type Place struct {
 
 // ParsePlace reads a DNS name or a URL. The error is ErrPlace, and does not repeat the text.
 func ParsePlace(text string) (Place, error) {
-	if len(text) <= 254 && dnsName.MatchString(text) {
+	if len(text) <= 254 && dnsName().MatchString(text) {
 		return Place{name: strings.TrimSuffix(text, ".") + "."}, nil // rooted: no search domain is tried
 	}
 	u, err := url.Parse(text)
