@@ -2,6 +2,7 @@
 // over, it follows another user's link only to what that user owns. It does not know who should own
 // what root makes; package owner does. It stands on file descriptors: each part of a path is opened
 // from the part before it, and the opened file is judged, so a link that is swapped meanwhile gains nothing.
+// Linux opens the way to a folder in one call, if no link lies on it.
 //
 // For example, the user deploy owns the link /srv/current. Root writes /srv/current/index.php if the
 // link leads to a folder of deploy's, and gets ErrForeignLink if it leads to /etc. In detail:

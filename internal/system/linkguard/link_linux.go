@@ -10,6 +10,12 @@ import (
 // searchOnly opens a folder without the right to read it, which root may lack on a share.
 const searchOnly = unix.O_PATH | unix.O_DIRECTORY
 
+// openWithoutLinks opens a folder in one call. It fails if any part of the path is a link, and on a kernel or in
+// a sandbox without openat2.
+func openWithoutLinks(dir int, path string) (int, error) {
+	return unix.Openat2(dir, path, &unix.OpenHow{Flags: searchOnly | unix.O_CLOEXEC, Resolve: unix.RESOLVE_NO_SYMLINKS})
+}
+
 // readLink opens the link itself, so its owner and its text are those of the same link.
 func readLink(dir int, name string) (link, unix.Stat_t, error) {
 	fd, err := openAt(dir, name, unix.O_PATH|unix.O_NOFOLLOW, 0)

@@ -2,6 +2,7 @@ package linkguard
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"runtime"
@@ -35,6 +36,39 @@ func TestLinksInASharedFolder(t *testing.T) {
 			_, byKernel := os.Stat(path)
 			if protected == symlinksProtected() && (err == nil) != (byKernel == nil) {
 				t.Errorf("%s: %v, but the kernel says %v", path, err, byKernel)
+			}
+		}
+	}
+}
+
+// A kernel without openat2 opens the same files, and refuses the others in the same words.
+func TestOneCallAgreesWithTheWalk(t *testing.T) {
+	machine(t)
+	plant(t, "alice/own", ".", alice)
+	plant(t, "alice/foreign", "../root", alice)
+	plant(t, "alice/last", "../root/file", alice)
+	plant(t, "root/trusted", "../alice", 0)
+	here, err := os.Getwd()
+	must(t, err)
+	outcome := func(w *walk, path string) string {
+		f, err := w.openFile(path, os.O_RDONLY, 0)
+		if err != nil {
+			return err.Error()
+		}
+		defer f.Close()
+		st, err := statOf(int(f.Fd()))
+		must(t, err)
+		return fmt.Sprint("inode ", st.Ino)
+	}
+	for _, path := range []string{
+		"alice/file", "alice//./file", "alice/../root/file", "alice/", "alice/..", "alice/file/below", "missing/file", "alice/last",
+		"alice/own/file", "alice/own/../root/file", "alice/foreign/file", "alice/foreign/", "root/trusted/file", "root/trusted/last",
+	} {
+		for _, path := range []string{path, here + "/" + path} {
+			old := newWalk()
+			old.openWithoutLinks = func(int, string) (int, error) { return -1, unix.ENOSYS }
+			if got, want := outcome(newWalk(), path), outcome(old, path); got != want {
+				t.Errorf("%s: %s; the walk gives %s", path, got, want)
 			}
 		}
 	}

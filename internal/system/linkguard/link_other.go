@@ -6,6 +6,9 @@ import "golang.org/x/sys/unix"
 
 const searchOnly = unix.O_RDONLY | unix.O_DIRECTORY
 
+// openWithoutLinks always fails, so every path is walked.
+func openWithoutLinks(int, string) (int, error) { return -1, unix.ENOSYS }
+
 // readLink looks at the link before and after it reads the text, because these systems cannot
 // read a link through a descriptor. A link that was moved away and back has a new change time.
 func readLink(dir int, name string) (link, unix.Stat_t, error) {

@@ -91,7 +91,8 @@ func TestHardLinks(t *testing.T) {
 	must(t, os.Link("root/file", "root/second"))
 	for _, protected := range []bool{false, true} {
 		for path, planted := range map[string]bool{"alice/hard": true, "alice/second": false, "root/second": false} {
-			w := walk{hardLinksProtected: func() bool { return protected }}
+			w := newWalk()
+			w.hardLinksProtected = func() bool { return protected }
 			f, err := w.openFile(path, os.O_RDWR, 0)
 			if refused := planted && !protected; errors.Is(err, ErrForeignLink) != refused {
 				t.Errorf("%s, protected %v: %v", path, protected, err)

@@ -23,10 +23,11 @@ type walk struct {
 	wasMissing         bool   // no file had the last name before it was opened
 	hardLinksProtected func() bool
 	symlinksProtected  func() bool
+	openWithoutLinks   func(dir int, path string) (int, error)
 }
 
 func newWalk() *walk {
-	return &walk{hardLinksProtected: hardLinksProtected, symlinksProtected: symlinksProtected}
+	return &walk{hardLinksProtected: hardLinksProtected, symlinksProtected: symlinksProtected, openWithoutLinks: openWithoutLinks}
 }
 
 // A folder is open for looking names up in it. Its path serves messages only.
@@ -40,8 +41,8 @@ var workingFolder = folder{fd: unix.AT_FDCWD}
 func (f folder) close() { _ = unix.Close(f.fd) } // nothing was written through it
 
 func (f folder) join(name string) string {
-	if name == "/" {
-		return name
+	if filepath.IsAbs(name) {
+		return filepath.Clean(name)
 	}
 	return filepath.Join(f.path, name)
 }
@@ -51,6 +52,10 @@ func (f folder) join(name string) string {
 func (w *walk) folder(start folder, path string, create bool) (folder, []link, error) {
 	if path == "" {
 		return folder{}, nil, unix.ENOENT
+	}
+	// A path without a link has nothing to judge. Every failure is left to the walk, which gives the reason.
+	if fd, err := w.openWithoutLinks(start.fd, path); err == nil {
+		return folder{fd, start.join(path)}, nil, nil
 	}
 	names := slices.DeleteFunc(strings.Split(path, "/"), func(name string) bool { return name == "" })
 	if filepath.IsAbs(path) {
