@@ -100,7 +100,7 @@ func (s *session) admitAppend(ctx context.Context, p *volume.Stores, more logsto
 		return logs.ErrLeaving
 	}
 	own, all := p.Logs.Unclosed(s.vault)
-	if err := p.RoomForLog(ctx, more.Bytes, all+more.Bytes+commitRoom); err != nil {
+	if err := p.RoomForAppend(ctx, more, all+more.Bytes+commitRoom); err != nil {
 		return err
 	}
 	needed := own + 2*more.Bytes

@@ -215,5 +215,5 @@ func (v *Volume) Change(ctx context.Context, ch nodeconfig.VolumeChange) error {
 		return err
 	}
 	v.Log.Info("volume changed by its operator", "what", string(ch.Do), "volume", ch.Name)
-	return IgnorePaused(v.Use(ctx, func(p *Stores) error { return p.disks.follow(ctx) }))
+	return IgnorePaused(v.Use(ctx, func(p *Stores) error { return p.followSettings(ctx) }))
 }

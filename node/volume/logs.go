@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 
 	"holdfast/internal/ident"
@@ -27,6 +28,9 @@ func (v *Volume) openLogs(p *Stores) (*logstore.Store, error) {
 	})
 }
 
+// takenByLogs returns what shards must leave of the main volume's capacity.
+func (p *Stores) takenByLogs() int64 { return p.logged.Load() + p.credit.reserved() }
+
 // mainFree returns what the main volume can still take.
 func (p *Stores) mainFree(u store.Usage) int64 {
 	u.Used += p.logged.Load()
@@ -36,16 +40,28 @@ func (p *Stores) mainFree(u store.Usage) int64 {
 // RoomForLog returns store.ErrFull unless the main volume has room for size bytes of a log, and all volumes
 // together for later bytes of shards besides.
 func (p *Stores) RoomForLog(ctx context.Context, size, later int64) error {
+	_, err := p.spareAfterLog(ctx, size, later)
+	return err
+}
+
+// spareAfterLog is RoomForLog, and returns how many more bytes of logs would fit, with their shards.
+func (p *Stores) spareAfterLog(ctx context.Context, size, later int64) (int64, error) {
+	p.credit.end() // these bytes may take its room
 	main, all, err := p.logRoom(ctx)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	share := p.shares.of(p.dir)
-	diskIsFull := share != nil && share.Room(diskshare.Append) < 2*size
-	if main < size || later > 0 && all < size+later || diskIsFull {
-		return fmt.Errorf("%w: logs need room on the main volume, and as much again to become shards", store.ErrFull)
+	twice := int64(math.MaxInt64) // the room of which each further byte takes two
+	if later > 0 {
+		twice = all - size - later
 	}
-	return nil
+	if share := p.shares.of(p.dir); share != nil {
+		twice = min(twice, share.Room(diskshare.Append)-2*size)
+	}
+	if main < size || twice < 0 {
+		return 0, fmt.Errorf("%w: logs need room on the main volume, and as much again to become shards", store.ErrFull)
+	}
+	return min(main-size, twice/2), nil
 }
 
 // logRoom returns what logs and their shards can take of the main volume, and of all volumes together. For the main

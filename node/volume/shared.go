@@ -57,7 +57,7 @@ func (v *Volume) limit(p *Stores, c *disk.Config) {
 	dir := c.Dir
 	if v.Accounts == nil {
 		// The reserve for ledgers and book holds for what arrives, and not only for what is offered.
-		c.Room = func() int64 { return roomForShards(dir) }
+		c.Room = func() int64 { return roomForShards(dir) - p.credit.reserved() }
 		return
 	}
 	var logs *diskshare.Logs
@@ -77,13 +77,13 @@ func (v *Volume) limit(p *Stores, c *disk.Config) {
 // IsSeat reports whether the node is a seat of its owner's store.
 func (p *Stores) IsSeat() bool { return p.shares.of(p.dir) != nil }
 
-// unclosed is safe to call while the stores are being opened.
+// unclosed returns what the logs still need of the file system. It is safe to call while the stores are being opened.
 func (p *Stores) unclosed() int64 {
 	logs := p.openedLogs.Load()
 	if logs == nil {
 		return 0
 	}
-	return logs.AllUnclosed()
+	return logs.AllUnclosed() + p.credit.reserved()
 }
 
 // shedLogs gives back the space of the logs that are in shards already.

@@ -36,6 +36,7 @@ type Stores struct {
 	Logs   *logstore.Store
 
 	logged atomic.Int64 // bytes that the logs take of the main volume
+	credit credit
 
 	lacks func(p *Stores, vault ident.CID, shards []custody.Shard) error // told of shards that are gone; may be nil
 
@@ -81,6 +82,7 @@ func (v *Volume) openStores(ctx context.Context, starting bool) (*Stores, error)
 		return nil, err
 	}
 	p := &Stores{dir: dir, Gone: make(chan struct{}), lacks: v.losses.enter, probes: func() *Probes { return v.Probes }}
+	p.credit.stopwatch = v.Stopwatch
 	if err := v.fill(ctx, p, dir, marker.Volume); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
@@ -100,7 +102,7 @@ func (p *Stores) failed() error {
 }
 
 func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.VolumeID) (err error) {
-	if p.first, err = v.openDisk(ctx, p, nodeconfig.MainVolume, disk.Config{Dir: dir, Capacity: v.Volumes.Current().Capacity, Volume: id, Beside: p.logged.Load}); err != nil {
+	if p.first, err = v.openDisk(ctx, p, nodeconfig.MainVolume, disk.Config{Dir: dir, Capacity: v.Volumes.Current().Capacity, Volume: id, Beside: p.takenByLogs}); err != nil {
 		return err
 	}
 	if err := v.openPool(ctx, p); err != nil {
@@ -170,6 +172,12 @@ func (v *Volume) openPool(ctx context.Context, p *Stores) error {
 		changed: func() { notify(v.OnDisksChanged) },
 		there:   map[string]*disk.Disk{}, away: map[string]string{}, resting: map[string]bool{},
 	}
+	return p.disks.follow(ctx)
+}
+
+// followSettings brings the volumes in line with their settings, which may leave less room than was measured.
+func (p *Stores) followSettings(ctx context.Context) error {
+	defer p.credit.end()
 	return p.disks.follow(ctx)
 }
 

@@ -61,7 +61,7 @@ type Config struct {
 
 	Accounts *diskshare.Accounts // that the seats of a store share; nil for any other node
 
-	Stopwatch func() time.Time // measures how long a gateway has been silent; nil: the system's monotonic clock
+	Stopwatch func() time.Time // measures a gateway's silence, and the age of a credit; nil: the system's monotonic clock
 
 	Changes *bg.Changes // is told when shard records or logs change, and when the volume is back
 
@@ -195,7 +195,7 @@ func (v *Volume) Watch(ctx context.Context) error {
 		return nil
 	}
 	if there {
-		if err := v.Use(ctx, func(p *Stores) error { return p.disks.follow(ctx) }); !errors.Is(err, store.ErrPaused) {
+		if err := v.Use(ctx, func(p *Stores) error { return p.followSettings(ctx) }); !errors.Is(err, store.ErrPaused) {
 			return err
 		}
 		return nil

@@ -34,7 +34,7 @@ type account struct {
 
 // Logs are the logs of buckets that a volume has.
 type Logs struct {
-	Unclosed func() int64              // the bytes that will be needed again when they become shards
+	Unclosed func() int64              // the bytes that are needed again when they become shards, and those reserved for appends
 	Shed     func(ctx context.Context) // deletes the files of those that are in shards already
 }
 
