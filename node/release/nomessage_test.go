@@ -55,7 +55,7 @@ func (s *servedStage) serve() {
 	s.T.Cleanup(host.Close)
 	ledgerrpc.Serve(host, ledgerrpc.Config{
 		Reader: s.Ledgers, Voter: s.Ledgers, Witness: s.Ledgers, Placer: s.Ledgers, Auditor: s.Ledgers, Counter: s.Ledgers, Successor: s.Ledgers,
-		Docket: s.Ledgers, Releaser: s.Ledgers, Undoer: s.Ledgers, DrillBook: s.Ledgers, Changes: s.Ledgers, Unread: &upkeep.Rereader{RereaderConfig: upkeep.RereaderConfig{Reads: upkeep.NewReadLog(time.Hour, s.Clock.Now), Volume: s.Volume}},
+		Docket: s.Ledgers, Releaser: s.Ledgers, Undoer: s.Ledgers, Endorser: s.Ledgers, DrillBook: s.Ledgers, Changes: s.Ledgers, Unread: &upkeep.Rereader{RereaderConfig: upkeep.RereaderConfig{Reads: upkeep.NewReadLog(time.Hour, s.Clock.Now), Volume: s.Volume}},
 		Admit: func(ctx context.Context, r ledgerrpc.Request) error {
 			s.seen["ledger "+string(r.Verb)] = true
 			return s.Ledgers.Admit(ctx, r)
@@ -339,7 +339,12 @@ func (s *servedStage) ofVoting(p persona) map[string]func(ctx context.Context) e
 		},
 		"freeze": func(ctx context.Context) error { _, err := m.Freeze(ctx, id, lower); return err },
 		"repair": func(ctx context.Context) error { return m.Repair(ctx, id) },
-		"loss":   func(ctx context.Context) error { _, err := m.Loss(ctx, id, [16]byte{}); return err },
+		"endorse": func(ctx context.Context) error {
+			_, err := m.Endorse(ctx, id, ledger.Motion{Draft: ledger.Draft{Step: ledger.Step{Kind: ledger.StepRenew}}})
+			return err
+		},
+		"mandate": func(ctx context.Context) error { _, err := m.FreezeFor(ctx, id, lower); return err },
+		"loss":    func(ctx context.Context) error { _, err := m.Loss(ctx, id, [16]byte{}); return err },
 		"request a successor": func(ctx context.Context) error {
 			return m.Request(ctx, id, s.request(p.signs, ledger.RequestCharter, lower.CID()), lower)
 		},
