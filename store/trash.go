@@ -34,6 +34,10 @@ type Trash interface {
 	// does not undo it. No one but the node's release rules calls it, or Erase.
 	Discard(ctx context.Context, key Key, why Reason) error
 
+	// DiscardAll is Discard for several shards, which share their flushes. It returns one
+	// result for each key. The shards are locked together, so a batch should be short.
+	DiscardAll(ctx context.Context, keys []Key, why Reason) []error
+
 	// Discarded says what the trash has of a shard.
 	Discarded(ctx context.Context, key Key) (Discarded, error)
 
@@ -49,4 +53,7 @@ type Trash interface {
 	// Erase takes a shard out of the trash for ever. When it returns nil its space is
 	// free, and a crash does not bring it back.
 	Erase(ctx context.Context, key Key) error
+
+	// EraseAll is to Erase what DiscardAll is to Discard.
+	EraseAll(ctx context.Context, keys []Key) []error
 }

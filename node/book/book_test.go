@@ -233,7 +233,7 @@ func TestBookAgainstModel(t *testing.T) {
 				k := key.Draw(t, "key")
 				r := m.now[k]
 				may := r.Certified && !r.Trashed
-				gone, err := b.TrashReleased(k, func() error { return nil })
+				gone, err := trashOne(b, k, func() error { return nil })
 				if err != nil || gone != may {
 					t.Fatalf("retire %+v: %v, %v", r, gone, err)
 				}
@@ -562,7 +562,7 @@ func TestOnlyCertifiedShardsAreRetired(t *testing.T) {
 		if c.is != nil {
 			must(t, b.change(k, func(Record, bool) (Record, bool) { return *c.is, true }))
 		}
-		if gone, err := b.TrashReleased(k, never); gone || err != nil {
+		if gone, err := trashOne(b, k, never); gone || err != nil {
 			t.Errorf("%s: %v, %v", c.name, gone, err)
 		}
 	}
@@ -571,10 +571,10 @@ func TestOnlyCertifiedShardsAreRetired(t *testing.T) {
 		t.Errorf("erased from the shelf: %v, %v", gone, err)
 	}
 	trouble := errors.New("trouble")
-	if gone, err := b.TrashReleased(k, func() error { return trouble }); gone || !errors.Is(err, trouble) {
+	if gone, err := trashOne(b, k, func() error { return trouble }); gone || !errors.Is(err, trouble) {
 		t.Errorf("%v, %v", gone, err)
 	}
-	if gone, err := b.TrashReleased(k, func() error { return nil }); !gone || err != nil {
+	if gone, err := trashOne(b, k, func() error { return nil }); !gone || err != nil {
 		t.Errorf("%v, %v", gone, err)
 	}
 	if r, _, _ := b.Get(k); !r.Trashed || r.Due(ledgertest.Start().AddDate(9, 0, 0)) {

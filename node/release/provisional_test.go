@@ -235,8 +235,11 @@ func TestNothingLeavesInDoubt(t *testing.T) {
 	for name, leave := range map[string]func() (bool, error){
 		"let go":      func() (bool, error) { return records.RemoveProvisional(k, none) },
 		"surrendered": func() (bool, error) { return records.TrashMoved(book.HeldShard{Key: k, Record: rec}, none) },
-		"discarded":   func() (bool, error) { return records.TrashReleased(k, none) },
 		"erased":      func() (bool, error) { return records.Erase(k, none) },
+		"discarded": func() (bool, error) {
+			result := records.TrashReleased([]store.Key{k}, func([]store.Key) []error { return []error{none()} })[0]
+			return result.Gone, result.Err
+		},
 	} {
 		if gone, err := leave(); gone || !errors.Is(err, ledger.ErrClockDoubt) {
 			t.Errorf("%s: %v, %v", name, gone, err)

@@ -12,11 +12,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/metrics"
+	"holdfast/node/volume"
 	"holdfast/store"
 )
 
 // mover moves shards of a release to the trash, back, and out of it. It asks nobody:
-// who calls it has. Each move is durable by itself, so that a node which is killed in
+// who calls it has. Each batch of moves is durable by itself, so that a node which is killed in
 // between goes on where it was.
 type mover struct {
 	trash  store.Trash
@@ -29,6 +30,9 @@ type mover struct {
 	strays *strays // of this look; nil to list the trash for each release
 }
 
+// batchSize is how many shards share the flushes of their folders. Puts and receipts wait for one batch.
+const batchSize = 64
+
 // discard moves every shard of a release that is on the shelf to the trash.
 func (m mover) discard(ctx context.Context, release ledger.Release) error {
 	keys, err := m.book.KeysOf(release)
@@ -36,20 +40,21 @@ func (m mover) discard(ctx context.Context, release ledger.Release) error {
 		return err
 	}
 	moved := 0
-	for _, k := range keys {
-		gone, failed := m.book.TrashReleased(k, func() error {
-			return m.trash.Discard(ctx, k, store.Reason{Release: release.CID(), Time: ledger.Millis(m.now())})
+	for batch := range slices.Chunk(keys, batchSize) {
+		results := m.book.TrashReleased(batch, func(keys []store.Key) []error {
+			return m.trash.DiscardAll(ctx, keys, store.Reason{Release: release.CID(), Time: ledger.Millis(m.now())})
 		})
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		// Lost, or in quarantine: reported by the shelf. Or its volume is away: the next look
-		// tries again.
-		if failed != nil && !errors.Is(failed, store.ErrNotFound) && !errors.Is(failed, store.ErrCorrupt) && !errors.Is(failed, store.ErrPaused) {
-			err = cmp.Or(err, failed) // of one disk, perhaps: the others' shards go
-		}
-		if gone {
-			moved++
+		for _, result := range results {
+			// The shelf reports a shard that is lost or in quarantine. For a volume that is away, the next look tries again.
+			if !volume.IsAbsent(result.Err) && !errors.Is(result.Err, store.ErrPaused) {
+				err = cmp.Or(err, result.Err) // of one disk, perhaps: the others' shards go
+			}
+			if result.Gone {
+				moved++
+			}
 		}
 	}
 	if moved > 0 {
@@ -166,17 +171,29 @@ func (m mover) eraseSome(ctx context.Context, list []store.Discarded) (int, erro
 		return 0, err
 	}
 	trouble := error(nil)
-	for _, d := range list {
-		gone, err := m.book.Erase(d.Key, func() error { return m.trash.Erase(ctx, d.Key) })
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			trouble = cmp.Or(trouble, err)
+	for batch := range slices.Chunk(list, batchSize) {
+		trouble = cmp.Or(trouble, m.eraseBatch(ctx, batch))
+	}
+	return len(list), cmp.Or(trouble, m.book.FlushIfFull())
+}
+
+// eraseBatch erases shards whose tombstones are durable, and returns the first failure.
+func (m mover) eraseBatch(ctx context.Context, batch []store.Discarded) (trouble error) {
+	keys := make([]store.Key, len(batch))
+	for i, d := range batch {
+		keys[i] = d.Key
+	}
+	results := m.book.EraseAll(keys, func(keys []store.Key) []error { return m.trash.EraseAll(ctx, keys) })
+	for i, d := range batch {
+		if !errors.Is(results[i].Err, store.ErrNotFound) {
+			trouble = cmp.Or(trouble, results[i].Err)
 		}
-		if gone {
+		if results[i].Gone {
 			m.meters.Released.Add(float64(d.Bytes))
 			m.log.Info("erased a deleted shard", "shard", d.Key.String(), "vault", d.Vault.String(), "release", d.Release.String())
 		}
 	}
-	return len(list), cmp.Or(trouble, m.book.FlushIfFull())
+	return trouble
 }
 
 // any reports whether something of a release is still here.

@@ -43,16 +43,23 @@ func (m *mortalTrash) move(f func() error) error {
 	return nil
 }
 
-func (m *mortalTrash) Discard(ctx context.Context, k store.Key, why store.Reason) error {
-	return m.move(func() error { return m.Trash.Discard(ctx, k, why) })
+// moveEach lets the node be killed in the middle of a batch.
+func (m *mortalTrash) moveEach(keys []store.Key, f func(store.Key) error) []error {
+	b := store.NewBatch(keys)
+	b.Step(func(_ int, k store.Key) error { return m.move(func() error { return f(k) }) })
+	return b.Errs
+}
+
+func (m *mortalTrash) DiscardAll(ctx context.Context, keys []store.Key, why store.Reason) []error {
+	return m.moveEach(keys, func(k store.Key) error { return m.Discard(ctx, k, why) })
 }
 
 func (m *mortalTrash) Recall(ctx context.Context, k store.Key) error {
 	return m.move(func() error { return m.Trash.Recall(ctx, k) })
 }
 
-func (m *mortalTrash) Erase(ctx context.Context, k store.Key) error {
-	return m.move(func() error { return m.Trash.Erase(ctx, k) })
+func (m *mortalTrash) EraseAll(ctx context.Context, keys []store.Key) []error {
+	return m.moveEach(keys, func(k store.Key) error { return m.Erase(ctx, k) })
 }
 
 // afterKill makes the node that is started again on what a killed one has left: nothing

@@ -57,7 +57,7 @@ type Disk struct {
 	index   *index
 	folders *folders
 	space   space
-	locks   locks
+	locks   store.Locks
 	stale   atomic.Bool
 	temp    atomic.Uint64 // the last number given out for a name in tmp/
 	buffers sync.Pool     // of *[bufferSize]byte

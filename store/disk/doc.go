@@ -42,7 +42,8 @@
 // too. So it is in one of the two places at least whatever happens in between. If it
 // is found in both, it stays on the shelf. Without links it is renamed, and both
 // folders are flushed. The trash is not in the index: its names say everything, and
-// they are counted when the volume is opened.
+// they are counted when the volume is opened. The shards of a batch take each of these
+// steps together, and share the flush of a folder.
 //
 // # What is never done
 //

@@ -63,6 +63,17 @@ func (f *folders) sync(path string) error {
 	return own.err
 }
 
+// syncAll flushes each folder once, however often it is named, and returns the results by path.
+func (f *folders) syncAll(paths []string) map[string]error {
+	results := map[string]error{}
+	for _, path := range paths {
+		if _, done := results[path]; !done {
+			results[path] = f.sync(path)
+		}
+	}
+	return results
+}
+
 // join returns the flush that will cover what has been done so far. The first to
 // ask for one leads it.
 func (f *folders) join(path string) (dir *folder, own *flush, lead bool) {
@@ -84,27 +95,53 @@ func (f *folders) join(path string) (dir *folder, own *flush, lead bool) {
 // ensure makes a folder below a root, with its parents, and returns when it
 // survives a crash. A folder that is there may have been made by a process that was
 // killed before it could flush, so each is flushed once by every process.
-func (f *folders) ensure(path string) error {
-	if slices.Contains(f.roots, path) || f.isDurable(path) {
-		return nil
+func (f *folders) ensure(path string) error { return f.ensureAll([]string{path})[path] }
+
+// ensureAll is ensure for several folders, which share the flushes of their parents. It returns
+// the errors by path.
+func (f *folders) ensureAll(paths []string) map[string]error {
+	failed := map[string]error{}
+	var made, parents []string
+	for _, path := range paths {
+		if slices.Contains(f.roots, path) || f.isDurable(path) {
+			continue
+		}
+		if err := f.mkdir(path); err != nil {
+			failed[path] = err
+			continue
+		}
+		made = append(made, path)
+		parents = append(parents, filepath.Dir(path))
 	}
-	parent := filepath.Dir(path)
-	if err := f.ensure(parent); err != nil {
+	unflushed := f.syncAll(parents)
+	for i, path := range made {
+		if err := unflushed[parents[i]]; err != nil {
+			failed[path] = err
+			continue
+		}
+		f.noteDurable(path)
+	}
+	return failed
+}
+
+// mkdir makes a folder, if it is missing, in a parent that survives a crash.
+func (f *folders) mkdir(path string) error {
+	if err := f.ensure(filepath.Dir(path)); err != nil {
 		return err
 	}
-	if err := f.files.mkdir(path); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := f.files.mkdir(path); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	if err := f.sync(parent); err != nil {
-		return err
-	}
+	return nil
+}
+
+func (f *folders) noteDurable(path string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.durable) >= maxDurable {
 		clear(f.durable)
 	}
 	f.durable[path] = struct{}{}
-	return nil
 }
 
 func (f *folders) isDurable(path string) bool {

@@ -91,6 +91,41 @@ func (p *powerShelf) change(s storetest.Segment, index int, from, to promise) {
 	p.history = append(p.history, said{begun + 1, key, during}, said{p.power.Now(), key, to})
 }
 
+// changeAll discards a batch of shards, or erases it.
+func (p *powerShelf) changeAll(keys []store.Key, to promise) {
+	begun := p.power.Now()
+	var errs []error
+	during := somewhere
+	if to == binned {
+		errs = p.DiscardAll(p.t.Context(), keys, why)
+	} else {
+		during = nothing
+		errs = p.EraseAll(p.t.Context(), keys)
+	}
+	if err := errors.Join(errs...); err != nil {
+		p.t.Error(err)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, key := range keys {
+		p.history = append(p.history, said{begun + 1, key, during}, said{p.power.Now(), key, to})
+	}
+}
+
+// advance erases what the trash has of one index, and then discards what the shelf has, each as one batch.
+func (p *powerShelf) advance(segments []storetest.Segment, index int, states []promise) {
+	for _, change := range [][2]promise{{binned, gone}, {present, binned}} {
+		var keys []store.Key
+		for i, s := range segments {
+			if states[i] == change[0] {
+				keys = append(keys, s.Key(v, index))
+				states[i] = change[1]
+			}
+		}
+		p.changeAll(keys, change[1])
+	}
+}
+
 func (p *powerShelf) promisesAt(step powercut.Step) map[store.Key]promise {
 	promises := map[store.Key]promise{}
 	for _, s := range p.history {
@@ -110,6 +145,9 @@ func (p *powerShelf) work(segments []storetest.Segment, index int, random *rand.
 			if err := p.flush(); err != nil {
 				p.t.Error(err)
 			}
+		}
+		if random.IntN(3) == 0 {
+			p.advance(segments, index, states)
 		}
 		i := random.IntN(len(segments))
 		from := states[i]
@@ -154,6 +192,25 @@ func TestPowerFailures(t *testing.T) {
 	crash(t, p.Disk)
 	p.power.EachCut(t, func(cut powercut.Cut) {
 		checkAfter(t, powerConfig(p.power.Dir), []storetest.Segment{s}, p.promisesAt(cut.Step), false)
+	}, powercut.Nothing, powercut.Newest)
+}
+
+// The same holds in a batch, whose shards may share a folder or not.
+func TestPowerFailuresInABatch(t *testing.T) {
+	p := newPowerShelf(t)
+	segments := []storetest.Segment{segment(t, 1000, 1), segment(t, 1000, 2)}
+	var keys []store.Key
+	for i, s := range segments {
+		for index := range i + 1 {
+			p.change(s, index, nothing, present)
+			keys = append(keys, s.Key(v, index))
+		}
+	}
+	p.changeAll(keys, binned)
+	p.changeAll(keys, gone)
+	crash(t, p.Disk)
+	p.power.EachCut(t, func(cut powercut.Cut) {
+		checkAfter(t, powerConfig(p.power.Dir), segments, p.promisesAt(cut.Step), false)
 	}, powercut.Nothing, powercut.Newest)
 }
 
@@ -237,6 +294,19 @@ func TestARepeatedPutAndARecallAreFlushed(t *testing.T) {
 				t.Errorf("the change %v has left %s unflushed", change, name)
 			}
 		}
+	}
+}
+
+// A copy that came back after a power cut would outlive the shard's removal.
+func TestAPutFlushesTheEndOfItsCopyInTheTrash(t *testing.T) {
+	p, s := newPowerShelf(t), segment(t, 1000, 1)
+	p.change(s, 1, nothing, present)
+	p.change(s, 1, present, binned)
+	p.change(s, 1, binned, present)
+	p.change(s, 1, present, gone)
+	after := mustOpen(t, powerConfig(p.power.Image(t, powercut.Cut{Step: p.power.Now(), Keep: powercut.Nothing})))
+	if after.isDiscarded(s.Key(v, 1)) {
+		t.Error("the removed shard is in the trash")
 	}
 }
 

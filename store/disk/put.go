@@ -128,7 +128,7 @@ func (d *Disk) secure(ctx context.Context, s *shard) (bool, error) {
 	if err := d.folders.ensure(folder); err != nil {
 		return false, err
 	}
-	defer d.locks.lock(s.key)()
+	defer d.locks.Lock(s.key)()
 	if !d.inPlace(s.key, s.file) {
 		return false, nil
 	}
@@ -204,7 +204,7 @@ func (d *Disk) commit(ctx context.Context, h header, temp string) error {
 	if err := d.folders.ensure(folder); err != nil {
 		return err
 	}
-	defer d.locks.lock(h.key)()
+	defer d.locks.Lock(h.key)()
 	hint, err := d.place(h.key, temp)
 	if errors.Is(err, fs.ErrNotExist) {
 		// The folder has been removed under us since it was last needed.

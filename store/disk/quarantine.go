@@ -29,7 +29,7 @@ func (d *Disk) quarantine(key store.Key, f *os.File, cause error) {
 }
 
 func (d *Disk) moveAside(key store.Key, f *os.File) (moved bool, err error) {
-	defer d.locks.lock(key)()
+	defer d.locks.Lock(key)()
 	found, err := f.Stat()
 	if err != nil || !d.inPlace(key, f) {
 		return false, err // or somebody was faster

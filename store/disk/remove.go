@@ -41,7 +41,7 @@ func (d *Disk) remove(ctx context.Context, key store.Key) error {
 // takeOut moves a shard's file to tmp/, where it is a hint until the index knows
 // that the shard is gone.
 func (d *Disk) takeOut(key store.Key) error {
-	defer d.locks.lock(key)()
+	defer d.locks.Lock(key)()
 	// A disk that is read-only refuses to move what it does not have.
 	if _, err := os.Lstat(d.at.shard(key)); errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -66,7 +66,7 @@ func (d *Disk) find(ctx context.Context, key store.Key) (*shard, error) {
 
 // adopt makes the index know a shard that was found in its place.
 func (d *Disk) adopt(s *shard) error {
-	defer d.locks.lock(s.key)()
+	defer d.locks.Lock(s.key)()
 	if !d.inPlace(s.key, s.file) {
 		return nil // removed since it was found
 	}
@@ -99,7 +99,7 @@ func (d *Disk) absent(key store.Key) error {
 // forget makes the index forget a shard that has no file, and reports whether the
 // index knew it.
 func (d *Disk) forget(key store.Key) (lost bool, err error) {
-	defer d.locks.lock(key)()
+	defer d.locks.Lock(key)()
 	known, err := d.index.get(key)
 	lost = err == nil && known != nil && !d.exists(key)
 	// Only now is it sure that it was this volume that had no file.

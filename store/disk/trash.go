@@ -8,22 +8,12 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/store"
 )
-
-// Discard implements store.Trash.
-func (d *Disk) Discard(ctx context.Context, key store.Key, why store.Reason) error {
-	if !why.Valid() {
-		return fmt.Errorf("discard shard %v: no reason", key)
-	}
-	if err := d.inside(ctx, key, func() error { return d.discard(key, why) }); err != nil {
-		return fmt.Errorf("discard shard %v: %w", key, err)
-	}
-	return nil
-}
 
 // Discarded implements store.Trash.
 func (d *Disk) Discarded(ctx context.Context, key store.Key) (found store.Discarded, err error) {
@@ -41,14 +31,6 @@ func (d *Disk) Discarded(ctx context.Context, key store.Key) (found store.Discar
 func (d *Disk) Recall(ctx context.Context, key store.Key) error {
 	if err := d.inside(ctx, key, func() error { return d.recall(key) }); err != nil {
 		return fmt.Errorf("recall shard %v: %w", key, err)
-	}
-	return nil
-}
-
-// Erase implements store.Trash.
-func (d *Disk) Erase(ctx context.Context, key store.Key) error {
-	if err := d.inside(ctx, key, func() error { return d.erase(key) }); err != nil {
-		return fmt.Errorf("erase shard %v: %w", key, err)
 	}
 	return nil
 }
@@ -77,59 +59,41 @@ func (d *Disk) Discards(ctx context.Context, vault ident.CID) iter.Seq2[store.Di
 
 // inside runs a short operation on a shard that may exist.
 func (d *Disk) inside(ctx context.Context, key store.Key, f func() error) error {
+	return d.insideAll(ctx, []store.Key{key}, func(b store.Batch) {
+		b.Step(func(int, store.Key) error { return f() })
+	})[0]
+}
+
+// insideAll runs a short operation on shards that may exist, and returns a result for each.
+func (d *Disk) insideAll(ctx context.Context, keys []store.Key, f func(b store.Batch)) []error {
+	b := store.NewBatch(keys)
 	leave, err := d.enter(ctx)
 	if err != nil {
-		return err
+		return b.Fail(err)
 	}
 	defer leave()
-	if !key.Valid() {
-		return store.ErrNotFound
-	}
+	b.Step(func(i int, key store.Key) error {
+		// The steps of a repeated key would undo those of its first mention.
+		if !key.Valid() || slices.Contains(keys[:i], key) {
+			return store.ErrNotFound
+		}
+		return nil
+	})
 	if err := d.relieve(); err != nil {
-		return err
+		return b.Fail(err)
 	}
-	return d.explain(f())
-}
-
-func (d *Disk) discard(key store.Key, why store.Reason) error {
-	if err := d.folders.ensure(d.at.bin(key)); err != nil {
-		return err
+	f(b)
+	for i, err := range b.Errs {
+		b.Errs[i] = d.explain(err)
 	}
-	err := d.moveOut(key, why)
-	if errors.Is(err, store.ErrNotFound) {
-		return d.absent(key)
-	}
-	return err
-}
-
-// moveOut moves a shard's file to the trash, if it has one.
-func (d *Disk) moveOut(key store.Key, why store.Reason) error {
-	defer d.locks.lock(key)()
-	from, to := d.at.shard(key), d.at.discarded(key, why)
-	fi, err := os.Lstat(from)
-	if errors.Is(err, fs.ErrNotExist) {
-		return store.ErrNotFound
-	}
-	if err == nil {
-		err = d.emptyBin(key) // of what a move that failed may have left
-	}
-	if err != nil {
-		return err
-	}
-	hint, err := d.move(from, to)
-	if err != nil {
-		return err
-	}
-	d.uncount(key, hint)
-	d.space.trash(fi.Size())
-	return d.folders.sync(filepath.Dir(from))
+	return b.Errs
 }
 
 func (d *Disk) recall(key store.Key) error {
 	if err := d.folders.ensure(d.at.folder(key)); err != nil {
 		return err
 	}
-	defer d.locks.lock(key)()
+	defer d.locks.Lock(key)()
 	found, err := d.discarded(key)
 	if err != nil {
 		return err
@@ -147,7 +111,11 @@ func (d *Disk) recall(key store.Key) error {
 	if damage != nil && !errors.Is(damage, store.ErrCorrupt) {
 		return damage
 	}
-	hint, err := d.move(from, d.at.shard(key))
+	m, err := d.beginMove(from, d.at.shard(key))
+	if err != nil {
+		return err
+	}
+	hint, err := d.endMove(m, d.folders.sync(d.at.folder(key)))
 	if err != nil {
 		return err
 	}
@@ -169,43 +137,6 @@ func (d *Disk) headerAt(path string, key store.Key) (header, error) {
 	return s.head, errors.Join(err, s.Close())
 }
 
-// move gives a file another place in such a way that no crash leaves it without one:
-// the new name is flushed before the old one is taken away. The caller flushes the
-// folder of the old one. The old name stays in tmp/ as a hint, where that can be.
-func (d *Disk) move(from, to string) (hint string, err error) {
-	linked := d.files.link(from, to) == nil
-	if !linked {
-		// The file system has no links.
-		if err := d.files.rename(from, to); err != nil {
-			d.folders.forget() // one may have been removed under us
-			return "", err
-		}
-	}
-	err = d.folders.sync(filepath.Dir(to))
-	if err == nil && linked {
-		hint = d.tempPath()
-		err = d.files.rename(from, hint)
-	}
-	if err == nil {
-		return hint, nil
-	}
-	// Not promised, so not done.
-	if linked {
-		_ = d.files.remove(to)
-	} else {
-		_ = d.files.rename(to, from)
-	}
-	return "", err
-}
-
-func (d *Disk) erase(key store.Key) error {
-	defer d.locks.lock(key)()
-	if _, err := d.discarded(key); err != nil {
-		return err
-	}
-	return d.emptyBin(key)
-}
-
 // leaveTrash takes a shard that is in its place out of the trash. The caller holds
 // the key's lock.
 func (d *Disk) leaveTrash(key store.Key) error {
@@ -215,24 +146,29 @@ func (d *Disk) leaveTrash(key store.Key) error {
 	return d.emptyBin(key)
 }
 
-// emptyBin removes whatever the trash has of a shard. The caller holds the key's lock.
+// emptyBin durably removes whatever the trash has of a shard. The caller holds the key's lock.
 func (d *Disk) emptyBin(key store.Key) error {
+	removed, err := d.removeDiscarded(key)
+	if err != nil || !removed {
+		return err
+	}
+	return d.folders.sync(d.at.bin(key))
+}
+
+// removeDiscarded is emptyBin without the flush. It reports whether the trash had anything.
+func (d *Disk) removeDiscarded(key store.Key) (removed bool, err error) {
 	there, _ := os.Lstat(d.at.shard(key)) // nil if there is none
-	any := false
-	err := d.eachDiscarded(key, func(found store.Discarded, fi fs.FileInfo) error {
+	err = d.eachDiscarded(key, func(found store.Discarded, fi fs.FileInfo) error {
 		if err := d.files.remove(d.at.discarded(key, found.Reason)); err != nil {
 			return err
 		}
-		any = true
+		removed = true
 		if there == nil || !os.SameFile(there, fi) {
 			d.space.trash(-found.Bytes) // a second name of the same file was never counted
 		}
 		return nil
 	})
-	if err != nil || !any {
-		return err
-	}
-	return d.folders.sync(d.at.bin(key))
+	return removed, err
 }
 
 // discarded returns what the trash says of a shard.

@@ -41,6 +41,13 @@ func (s *Shelf) Discard(ctx context.Context, key store.Key, why store.Reason) er
 	return nil
 }
 
+// DiscardAll implements store.Trash.
+func (s *Shelf) DiscardAll(ctx context.Context, keys []store.Key, why store.Reason) []error {
+	b := store.NewBatch(keys)
+	b.Step(func(_ int, key store.Key) error { return s.Discard(ctx, key, why) })
+	return b.Errs
+}
+
 // Discarded implements store.Trash.
 func (s *Shelf) Discarded(ctx context.Context, key store.Key) (found store.Discarded, err error) {
 	err = s.change(ctx, func() error {
@@ -88,6 +95,13 @@ func (s *Shelf) Erase(ctx context.Context, key store.Key) error {
 		return fmt.Errorf("erase shard %v: %w", key, err)
 	}
 	return nil
+}
+
+// EraseAll implements store.Trash.
+func (s *Shelf) EraseAll(ctx context.Context, keys []store.Key) []error {
+	b := store.NewBatch(keys)
+	b.Step(func(_ int, key store.Key) error { return s.Erase(ctx, key) })
+	return b.Errs
 }
 
 func (s *Shelf) change(ctx context.Context, f func() error) error {

@@ -132,7 +132,7 @@ func (m *removal) step(ctx context.Context, size int64, move func() error) bool 
 
 // shelved moves a shard from shelf to shelf.
 func (m *removal) shelved(ctx context.Context, info store.Info) error {
-	defer m.pool.locks.lock(info.Key)()
+	defer m.pool.locks.Lock(info.Key)()
 	if err := m.carry(ctx, info.Key, nil); err != nil {
 		return fmt.Errorf("move shard %v from volume %s: %w", info.Key, m.from.Name, err)
 	}
@@ -142,7 +142,7 @@ func (m *removal) shelved(ctx context.Context, info store.Info) error {
 // discarded moves a shard from trash to trash. In between it is on a shelf: if a crash
 // comes there, its release puts it into the trash again.
 func (m *removal) discarded(ctx context.Context, d store.Discarded) error {
-	defer m.pool.locks.lock(d.Key)()
+	defer m.pool.locks.Lock(d.Key)()
 	others := m.pool.places().but(m.from)
 	other, absent := others.shelved(ctx, d.Key)
 	if absent == nil && other.verify(ctx, d.Key) != nil {

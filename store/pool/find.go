@@ -55,21 +55,35 @@ func (l places) find(f func(s Shelf) error) (place, error) {
 	return place{}, none.err()
 }
 
-// all asks every volume. It is nil if one at least has said yes and none is in trouble.
+// all asks every volume, and returns their tally.
 func (l places) all(f func(s Shelf) error) error {
-	var none misses
-	done := false
+	var answers tally
 	for _, at := range l {
-		err := at.ask(f)
-		done = done || err == nil
-		if err != nil {
-			none.add(err)
-		}
+		answers.add(at.ask(f))
 	}
-	if done {
-		return none.trouble
+	return answers.err()
+}
+
+// tally collects what all volumes say to one request.
+type tally struct {
+	none misses
+	done bool
+}
+
+func (t *tally) add(err error) {
+	if err == nil {
+		t.done = true
+		return
 	}
-	return none.err()
+	t.none.add(err)
+}
+
+// err is nil if one volume at least has said yes and none is in trouble.
+func (t *tally) err() error {
+	if t.done {
+		return t.none.trouble
+	}
+	return t.none.err()
 }
 
 // shelved returns the volume that has a shard on its shelf.
@@ -98,7 +112,7 @@ func (p *Pool) look(key store.Key, f func(s Shelf) error) (place, error) {
 	if err == nil || len(all) == 1 {
 		return at, err
 	}
-	defer p.locks.lock(key)()
+	defer p.locks.Lock(key)()
 	return p.places().find(f)
 }
 
@@ -128,6 +142,6 @@ func (p *Pool) Stat(ctx context.Context, key store.Key) (info store.Info, err er
 
 // Remove implements store.Shelf.
 func (p *Pool) Remove(ctx context.Context, key store.Key) error {
-	defer p.locks.lock(key)()
+	defer p.locks.Lock(key)()
 	return p.places().all(func(s Shelf) error { return s.Remove(ctx, key) })
 }

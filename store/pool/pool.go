@@ -35,7 +35,7 @@ var ErrNoVolume = errors.New("no such volume")
 
 // Pool is a shelf of several volumes.
 type Pool struct {
-	locks locks
+	locks store.Locks // across volumes; no stream of a caller is read while one is held
 
 	mu       sync.Mutex
 	volumes  []*volume // in the order in which they were added
@@ -165,13 +165,16 @@ func (l places) but(not place) places {
 	return slices.DeleteFunc(slices.Clone(l), func(at place) bool { return at.volume == not.volume })
 }
 
-// ask calls f with the shelf of a place. A shelf that has been closed meanwhile is one
-// that is away.
+// ask calls f with the shelf of a place.
 func (at place) ask(f func(s Shelf) error) error {
 	if at.shelf == nil {
 		return at.why
 	}
-	err := f(at.shelf)
+	return at.explain(f(at.shelf))
+}
+
+// explain reports a shelf that has been closed meanwhile as one that is away.
+func (at place) explain(err error) error {
 	if errors.Is(err, fs.ErrClosed) {
 		return fmt.Errorf("%w: %s was closed (%w)", store.ErrPaused, at.Name, err)
 	}

@@ -208,7 +208,7 @@ func (p *Pool) settle(ctx context.Context, key store.Key, at place) error {
 	if len(all) == 1 {
 		return nil
 	}
-	defer p.locks.lock(key)()
+	defer p.locks.Lock(key)()
 	if (places{at}).have(ctx, key) {
 		return all.but(at).clear(ctx, key)
 	}

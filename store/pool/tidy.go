@@ -40,7 +40,7 @@ func (p *Pool) Tidy(ctx context.Context) (taken int, err error) {
 // single takes one of two copies away. That a volume is being drained is a reason to
 // keep the other one.
 func (p *Pool) single(ctx context.Context, a, b located) (taken int, err error) {
-	defer p.locks.lock(a.Key)()
+	defer p.locks.Lock(a.Key)()
 	if a.at.draining {
 		a, b = b, a
 	}
@@ -85,7 +85,7 @@ func (p *Pool) tidyTrash(ctx context.Context, all places) (taken int, err error)
 }
 
 func (p *Pool) leaveTrash(ctx context.Context, all places, at place, key store.Key) (taken int, err error) {
-	defer p.locks.lock(key)()
+	defer p.locks.Lock(key)()
 	other, err := all.but(at).shelved(ctx, key)
 	if err != nil {
 		return 0, nil

@@ -10,32 +10,9 @@ import (
 	"holdfast/store"
 )
 
-// Discard implements store.Trash. A shard goes into the trash of its own volume.
-func (p *Pool) Discard(ctx context.Context, key store.Key, why store.Reason) error {
-	if !why.Valid() {
-		return fmt.Errorf("discard shard %v: no reason", key)
-	}
-	defer p.locks.lock(key)()
-	all := p.places()
-	if len(all) == 1 {
-		return all[0].ask(func(s Shelf) error { return s.Discard(ctx, key, why) })
-	}
-	at, err := all.shelved(ctx, key)
-	if err == nil && all.but(at).have(ctx, key) && at.verify(ctx, key) != nil {
-		at, err = all.but(at).shelved(ctx, key)
-	}
-	if err != nil {
-		return fmt.Errorf("discard shard: %w", err)
-	}
-	if err := all.but(at).clear(ctx, key); err != nil {
-		return err
-	}
-	return at.ask(func(s Shelf) error { return s.Discard(ctx, key, why) })
-}
-
 // Discarded implements store.Trash.
 func (p *Pool) Discarded(ctx context.Context, key store.Key) (store.Discarded, error) {
-	defer p.locks.lock(key)()
+	defer p.locks.Lock(key)()
 	all := p.places()
 	at, found, err := all.discarded(ctx, key)
 	if err == nil && all.but(at).have(ctx, key) {
@@ -111,7 +88,7 @@ func (l places) elsewhere(ctx context.Context, i int, key store.Key) bool {
 
 // Recall implements store.Trash.
 func (p *Pool) Recall(ctx context.Context, key store.Key) error {
-	defer p.locks.lock(key)()
+	defer p.locks.Lock(key)()
 	all := p.places()
 	at, _, err := all.discarded(ctx, key)
 	if err != nil {
@@ -128,21 +105,4 @@ func (at place) recall(ctx context.Context, key store.Key) error {
 	at.begun.Add(1)
 	defer at.ended.Add(1)
 	return at.ask(func(s Shelf) error { return s.Recall(ctx, key) })
-}
-
-// Erase implements store.Trash.
-func (p *Pool) Erase(ctx context.Context, key store.Key) error {
-	defer p.locks.lock(key)()
-	all := p.places()
-	if len(all) == 1 {
-		return all[0].ask(func(s Shelf) error { return s.Erase(ctx, key) })
-	}
-	if at, err := all.shelved(ctx, key); err == nil {
-		err := all.but(at).all(func(s Shelf) error { return s.Erase(ctx, key) })
-		if err == nil {
-			err = store.ErrNotFound
-		}
-		return fmt.Errorf("erase shard %v, which is not in the trash: %w", key, err)
-	}
-	return all.all(func(s Shelf) error { return s.Erase(ctx, key) })
 }

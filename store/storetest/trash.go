@@ -34,6 +34,8 @@ func TestTrash(t *testing.T, factory FullFactory) {
 	}{
 		{"discard and recall", testDiscard},
 		{"erase", testErase},
+		{"batches", testBatches},
+		{"puts beside batches", testPutsBesideBatches},
 		{"what is not there", testNothingToDiscard},
 		{"listing the trash", testDiscards},
 		{"put while in the trash", testPutDiscarded},
