@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -41,7 +40,10 @@ func (g *Gateway) listenAdmin(ctx context.Context) error {
 	monitor, err := Listen(ctx, Address{Listen: g.cfg.Monitor, AllowPlain: true}, nil)
 	if err != nil {
 		g.admin.close(ctx)
-		return fmt.Errorf("%w: %s", ErrMonitor, strings.TrimPrefix(err.Error(), ErrListen.Error()+": "))
+		if ofSystem, ok := errors.AsType[*net.OpError](err); ok {
+			err = ofSystem
+		}
+		return fmt.Errorf("%w: %s", ErrMonitor, err.Error()) // the steps for a door's address do not apply
 	}
 	g.monitor = &admin{listener: monitor.Listener}
 	return nil

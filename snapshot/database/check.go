@@ -23,14 +23,22 @@ var errEncrypted = errors.New("SQLite cannot read it; it seems to be encrypted")
 func Check(ctx context.Context, path string) error {
 	err := checkWith(ctx, path, "integrity_check")
 	needsItsProgram := errors.Is(err, sqlite3.ERROR) // for a collation or a function of an index
-	if !needsItsProgram && !errors.Is(err, ErrDamaged) {
+	found, isDamaged := errors.AsType[damage](err)
+	if !needsItsProgram && !isDamaged {
 		return err
 	}
 	if quick := checkWith(ctx, path, "quick_check"); quick != nil || needsItsProgram {
 		return quick
 	}
-	return fmt.Errorf("%w (%s)", ErrDoubtful, strings.TrimPrefix(err.Error(), ErrDamaged.Error()+": "))
+	return fmt.Errorf("%w (%s)", ErrDoubtful, found.finding.Error())
 }
+
+// damage is ErrDamaged with what SQLite has found.
+type damage struct{ finding error }
+
+func (d damage) Error() string { return ErrDamaged.Error() + ": " + d.finding.Error() }
+
+func (d damage) Unwrap() []error { return []error{ErrDamaged, d.finding} }
 
 // unreadable explains an error of reading a database's schema.
 func unreadable(path string, err error) error {
@@ -53,7 +61,7 @@ func checkWith(ctx context.Context, path, pragma string) (err error) {
 		err = check(c, pragma)
 	}
 	if errors.Is(err, sqlite3.CORRUPT) || errors.Is(err, sqlite3.NOTADB) {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
+		return damage{err}
 	}
 	return err
 }
@@ -68,7 +76,8 @@ func check(c *sqlite3.Conn, pragma string) error {
 	}
 	defer stmt.Close()
 	if stmt.Step() && stmt.ColumnText(0) != "ok" {
-		return fmt.Errorf("%w: %.200s", ErrDamaged, strings.Join(strings.Fields(strings.TrimPrefix(stmt.ColumnText(0), "*** in database main ***")), " "))
+		words := strings.Fields(strings.TrimPrefix(stmt.ColumnText(0), "*** in database main ***"))
+		return damage{fmt.Errorf("%.200s", strings.Join(words, " "))}
 	}
 	return stmt.Err()
 }
