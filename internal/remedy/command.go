@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,7 +42,7 @@ func (c Command) String() string {
 	}
 	words := []string{"holdfast"}
 	for _, arg := range c {
-		words = append(words, shell.Quote(arg))
+		words = append(words, cmp.Or(shell.Quote(arg), `""`))
 	}
 	return strings.Join(words, " ")
 }

@@ -3,11 +3,13 @@ package restore
 import (
 	"context"
 	"net/url"
+	"path"
 	"path/filepath"
 	"slices"
 
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
+	"holdfast/snapshot/treepath"
 	"holdfast/vault/catalog"
 )
 
@@ -17,24 +19,26 @@ type File struct {
 	Path     string
 }
 
-// Files writes single files of several snapshots below a target, each with its whole path. If they are of several hosts,
-// each host gets a folder. It returns how many it has written, and tells failed of the others.
+// place is a snapshot, and the folder into which some of its files go.
+type place struct {
+	snapshot *catalog.Snapshot
+	folder   string
+}
+
+// Files writes single files of several snapshots below a target, each with its whole path. It returns how many it has
+// written, and tells failed of the others.
 func (s Source) Files(ctx context.Context, files []File, target string, failed func(catalog.Snapshot, string, error)) (written int, _ error) {
-	var order []*catalog.Snapshot
-	paths := map[*catalog.Snapshot][]string{}
-	for _, f := range files {
-		if paths[f.Snapshot] == nil {
-			order = append(order, f.Snapshot)
+	var order []place
+	paths := map[place][]string{}
+	for i, folder := range foldersFor(files) {
+		at := place{files[i].Snapshot, filepath.Join(target, folder)}
+		if paths[at] == nil {
+			order = append(order, at)
 		}
-		paths[f.Snapshot] = append(paths[f.Snapshot], f.Path)
+		paths[at] = append(paths[at], files[i].Path)
 	}
-	isMixed := slices.ContainsFunc(order, func(snap *catalog.Snapshot) bool { return snap.Info.Host != order[0].Info.Host })
-	for _, snap := range order {
-		folder := target
-		if isMixed {
-			folder = filepath.Join(target, "host-"+url.QueryEscape(snap.Info.Host)) // a device can claim any host
-		}
-		count, err := s.filesOf(ctx, *snap, paths[snap], folder, failed)
+	for _, at := range order {
+		count, err := s.filesOf(ctx, *at.snapshot, paths[at], at.folder, failed)
 		written += count
 		if err != nil {
 			return written, err
@@ -43,10 +47,33 @@ func (s Source) Files(ctx context.Context, files []File, target string, failed f
 	return written, nil
 }
 
+// foldersFor keeps files apart that would collide. If they are of several hosts, each host gets a folder. A file whose
+// name is that of another one's folder gets a folder for its snapshot.
+func foldersFor(files []File) (folders []string) {
+	isFolder := map[string]bool{}
+	for _, f := range files {
+		for above := range treepath.Upward(path.Dir(f.Path)) {
+			isFolder[above] = true
+		}
+	}
+	isMixed := slices.ContainsFunc(files, func(f File) bool { return f.Snapshot.Info.Host != files[0].Snapshot.Info.Host })
+	for _, f := range files {
+		switch {
+		case isFolder[f.Path]:
+			folders = append(folders, "snapshot-"+f.Snapshot.ID()[:8])
+		case isMixed:
+			folders = append(folders, "host-"+url.QueryEscape(f.Snapshot.Info.Host)) // a device can claim any host
+		default:
+			folders = append(folders, "")
+		}
+	}
+	return folders
+}
+
 func (s Source) filesOf(ctx context.Context, snap catalog.Snapshot, paths []string, target string, failed func(catalog.Snapshot, string, error)) (written int, _ error) {
 	patterns := make([]string, 0, len(paths))
-	for _, path := range paths {
-		patterns = append(patterns, snapshot.PatternOf(path))
+	for _, one := range paths {
+		patterns = append(patterns, snapshot.PatternOf(one))
 	}
 	include, err := snapshot.NewMatcher(patterns, nil)
 	if err != nil {

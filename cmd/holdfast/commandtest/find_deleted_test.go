@@ -13,6 +13,18 @@ import (
 	"holdfast/testnet/stories/shoptest"
 )
 
+func TestAFileAndAFolderOfOneNameBothComeBack(t *testing.T) {
+	s := shoptest.New(t)
+	s.Backup("till", "name", []byte("a file"))
+	s.Must(os.Remove(s.Path("till", "name")))
+	s.Must(os.Mkdir(s.Path("till", "name"), 0o700))
+	s.Backup("till", "name/inner", []byte("in a folder"))
+	s.Must(os.RemoveAll(s.Path("till", "name")))
+	s.Run(exit.Unread.Code, "backup", "--host", "till", s.Path("till")) // the source is emptied
+	out, _ := s.Run(0, "find", "--deleted", "--target", s.Path("back"))
+	s.Has(out, "restored 2 of 2 deleted files")
+}
+
 func TestDeletedFilesComeBackInTheirLastVersions(t *testing.T) {
 	s := shoptest.New(t)
 	write := func(name, text string) {
@@ -48,6 +60,8 @@ func TestDeletedFilesComeBackInTheirLastVersions(t *testing.T) {
 		t.Error("a file that was not deleted is written too")
 	}
 	s.Run(exit.Usage.Code, "find", "--deleted", "--target", s.Path("shop"))
+	s.Run(exit.Usage.Code, "find", "--deleted", "--target", "")
+	s.Run(exit.Usage.Code, "find", "--deleted", "--snapshot", "latest")
 	s.Run(exit.Usage.Code, "find", "early", "--target", s.Path("other"))
 	out, _ = s.Run(0, "find", "--deleted", "ear*", "--json")
 	s.Has(out, `"message_type":"deleted_file"`, `"hits":1`)

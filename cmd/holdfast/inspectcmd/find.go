@@ -66,6 +66,7 @@ func FindCommand(a *cli.App, remains snaps.Remains) *cobra.Command {
 	fl.BoolVarP(&f.reverse, "reverse", "R", false, "begin with the oldest snapshot")
 	fl.BoolVar(&f.deleted, "deleted", false, "list the files that have gone, each in its last snapshot")
 	fl.StringVarP(&f.target, "target", "t", "", "with --deleted: write them all into this new `folder`")
+	fl.Lookup("target").Value = cli.NotEmpty{Value: fl.Lookup("target").Value}
 	fl.BoolVar(&f.query.Unique, "unique", false, "show each version of a path only once")
 	fl.VarP(&periodFlag{first: &m.First}, "oldest", "O", "only entries modified from this time on")
 	fl.VarP(&periodFlag{last: &m.Last}, "newest", "N", "only entries modified up to the end of this time")
@@ -73,7 +74,6 @@ func FindCommand(a *cli.App, remains snaps.Remains) *cobra.Command {
 	fl.Func("min-size", "only files of at least this `size`, such as 10MB", setSize(&f.query.MinSize))
 	fl.Func("max-size", "only files of at most this `size`", setSize(&f.query.MaxSize))
 	fl.Func("type", "only entries of this `type`: file, dir, symlink, fifo, socket, char or block", f.setType)
-	c.MarkFlagsMutuallyExclusive("deleted", "snapshot")
 	return c
 }
 
@@ -102,6 +102,9 @@ func (f *findFlags) read(patterns []string) (err error) {
 	if f.target != "" && !f.deleted {
 		return exit.WithRemedy(errors.New("--target needs --deleted"), exit.Usage,
 			remedy.Stepf("to write another match: %v", remedy.Command{"restore", "SNAP:PATH", "--target", "DIR"}))
+	}
+	if f.deleted && len(f.refs) > 0 {
+		return exit.Usagef("--snapshot cannot be used with --deleted, which compares all snapshots; choose them with --since and --until")
 	}
 	if err := checkNewFolder(f.target); err != nil {
 		return err

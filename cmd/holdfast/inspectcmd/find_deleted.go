@@ -52,10 +52,12 @@ func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
 	}
 	q.Buffered(func() { q.printGone(gone, f.style) })
 	q.warnOfFlawed(ctx, gone)
+	q.warnOfUnread(all)
 	q.Record(findSummaryMessage{Hits: len(gone), Snapshots: len(all), Complete: q.isComplete()})
 	switch {
 	case len(gone) == 0:
-		q.Say("no backup since %s shows a deleted file; --since looks further back", typed.FormatTime(since))
+		q.Say("no backup since %s shows a deleted file%s; --since looks further back", typed.FormatTime(since), prose.Mark(f.isNarrowed(), " that matches"))
+		q.Say("what has gone since the newest backup is still in it: %v", remedy.Command{"restore", "latest", "--target", "DIR"})
 	case f.target != "":
 		return q.writeGone(ctx, gone, f.target)
 	case q.found != nil:
@@ -89,6 +91,24 @@ func (q *inquiry) warnOfFlawed(ctx context.Context, gone []past.Gone) {
 		p.noteFlaws(g.Last, g.Path)
 	}
 	p.warnOfFlaws(ctx, q.examiner())
+}
+
+// warnOfUnread names what the newest backups could not read, such as a source that is missing. It may be gone too.
+func (q *inquiry) warnOfUnread(all []catalog.Snapshot) {
+	for i, s := range all {
+		if len(s.Info.Unread) == 0 || slices.ContainsFunc(all[i+1:], s.SameSource) {
+			continue
+		}
+		path := string(s.Info.Unread[0].Path)
+		q.Warn("the newest backup could not read %s, which may be gone too; for its earlier versions: %v", cli.FileName(path), remedy.Command{"history", path})
+	}
+}
+
+// isNarrowed reports whether patterns or other conditions choose among the files.
+func (f findFlags) isNarrowed() bool {
+	conditions := f.query
+	conditions.Names = nil
+	return !f.query.Names.Empty() || conditions != past.Query{}
 }
 
 // withTarget returns the typed command with the flag that writes the files.

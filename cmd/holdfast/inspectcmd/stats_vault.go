@@ -113,11 +113,11 @@ func (q *inquiry) countBuckets(ctx context.Context, kinds datakind.Report) (newe
 	return newest
 }
 
-func reasonText(r space.Reason) string {
+func reasonText(a *cli.App, r space.Reason) string {
 	return map[space.Reason]string{
 		space.Snapshots: "snapshots", space.Objects: "objects from put", space.Buckets: "buckets and IPFS roots", space.Holds: "holds",
 		space.Rotation: "a key rotation", space.Past: "the past of the buckets", space.Deleted: "deleted data",
-		space.LongPast: "monthly and yearly states",
+		space.LongPast: a.Column("the long past", "past months and years"),
 	}[r]
 }
 
@@ -134,7 +134,7 @@ func (v vaultSizes) print(a *cli.App) {
 		if p.Needed+p.Bytes == 0 && a.OmitsNetworkRows() {
 			continue
 		}
-		a.Printf(row, reasonText(p.Reason), prose.FormatSize(p.Needed), prose.FormatSize(p.Bytes), prose.FormatSize(p.Coded))
+		a.Printf(row, reasonText(a, p.Reason), prose.FormatSize(p.Needed), prose.FormatSize(p.Bytes), prose.FormatSize(p.Coded))
 		all.Bytes, all.Coded = all.Bytes+p.Bytes, all.Coded+p.Coded
 	}
 	a.Printf(row, "all", "", prose.FormatSize(all.Bytes), prose.FormatSize(all.Coded))

@@ -46,7 +46,8 @@ func nodeAddress(a *cli.App) *cobra.Command {
 			if at.Unsure {
 				a.Say("if this machine's public address is not among them, look it up in the router, and run: %v", remedy.Command{"node", "address", "IP"})
 			}
-			a.Say("send the line to the other operators, merchants and guardians; on each machine they run: %v", remedy.Command{"network", "mend", "LINE"})
+			a.Say("send the line to the other operators, merchants and guardians; on each machine they run: %s",
+				remedy.Command{"network", "mend", "LINE"}.String()) // this machine's folder means nothing there
 			return nil
 		},
 	}

@@ -72,7 +72,7 @@ func setMail(ctx context.Context, a *cli.App, dir string, m *thisnode.Mail, off 
 			err = m.Ask(ctx, a)
 		}
 		if err != nil || m.Address == "" {
-			return errors.Join(err, exit.Usagef("your own mail address is needed: %s", thisnode.HintMail()))
+			return errors.Join(err, exit.WithRemedy(errors.New("your own mail address is needed"), exit.Usage, thisnode.HintMail().Step()))
 		}
 	}
 	if err := thisnode.TryMail(ctx, a, m.Over(c.Notify).In(dir)); err != nil {

@@ -35,6 +35,7 @@ func keptKit(a *cli.App) (keptkit.Kept, error) {
 	if err != nil {
 		return keptkit.Kept{}, err
 	}
+	a.Hints.About(h, a.VaultRef(), id)
 	return keptkit.FindAll(h, id), nil
 }
 

@@ -25,6 +25,7 @@ type Gone struct {
 // Deleted returns what has gone since a time, in the order of its deletion. A folder is given by its files. The
 // snapshots are open and in order, and include those from before that time. Each is compared with the one before it of
 // its source, so only what differs is read. What a backup has left out, or could not read, has not gone.
+// What was in a folder that it has found empty has.
 func (r Reader) Deleted(ctx context.Context, snaps []catalog.Snapshot, since time.Time, q Query) (all []Gone) {
 	byHost := map[string][]*catalog.Snapshot{}
 	for i, s := range snaps {
@@ -60,7 +61,7 @@ func (d *deletions) find(ctx context.Context, snaps []*catalog.Snapshot) (all []
 		if s.When().Before(d.since) {
 			continue
 		}
-		w := witnessOf(s)
+		w := witnessOf(s).withEmptied()
 		recent = append(recent, w)
 		d.reader.with(*s, func(now *trees) {
 			d.revisit(ctx, w, now)

@@ -54,6 +54,16 @@ func TestWhatWasOnlyLeftOutIsNotDeleted(t *testing.T) {
 	}
 }
 
+func TestFilesOfAnEmptiedFolderHaveGoneUntilItsDiskIsBack(t *testing.T) {
+	b, r := newBed()
+	full := b.dir("d", file("x", "1"))
+	b.snap(full)
+	b.snap(b.dir("d")).Info.Emptied = [][]byte{[]byte("/d")}
+	want(t, "[0:/d/x:1]", b.deleted(t, r))
+	b.snap(full)
+	want(t, "[]", b.deleted(t, r))
+}
+
 func TestDeletedReadsOnlyWhatDiffers(t *testing.T) {
 	b, r := newBed()
 	var folders []snapshot.Node

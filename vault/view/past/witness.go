@@ -26,3 +26,13 @@ func (w *witness) showsDeletion(path string) bool {
 	isMissing := slices.ContainsFunc(w.missing, func(p string) bool { return within(path, p) })
 	return w.isSure && !isMissing && w.scope.Covers(path)
 }
+
+// withEmptied returns the witness for a person who looks for what has gone. To him a folder that was found empty has
+// lost its files, although only its disk may be missing.
+func (w *witness) withEmptied() *witness {
+	info := w.snap.Info
+	info.Emptied = nil
+	missing, more := info.Missing()
+	w.missing, w.isSure = missing, !more && !info.Within
+	return w
+}
