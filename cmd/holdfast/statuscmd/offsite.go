@@ -70,9 +70,9 @@ func (r rescue) verdict(a *cli.App) remedy.Remedy {
 
 // next has no friend's name as an argument, since an empty machine does not know it.
 func (r rescue) next() remedy.Remedy {
-	command := remedy.Command{"recover", "--phrase-file", "KIT", "--offsite"}
+	command := remedy.Command{"recover", "--phrase-file", "KIT"}
 	if r.best.Name != "" {
-		return remedy.Stepf("it comes back with: %v; the kit has that address of %s", command.With("ADDRESS"), r.best.Name)
+		return remedy.Stepf("it comes back with: %v; the kit has that address of %s", command.With("--offsite", "ADDRESS"), r.best.Name)
 	}
-	return remedy.Stepf("it comes back with: %v", command.With(r.best.Address))
+	return remedy.Stepf("it comes back with: %v", command.With("--offsite", r.best.Address))
 }
