@@ -89,13 +89,17 @@ func (f *folder) write(name string, content io.Reader, size int) error {
 	if err != nil {
 		return err
 	}
+	return cmp.Or(fill(file, content, size), file.Sync(), file.Close())
+}
+
+func fill(file *os.File, content io.Reader, size int) error {
 	if size < leastDirect {
-		_, err = io.Copy(file, content)
-		return cmp.Or(err, file.Sync(), file.Close())
+		_, err := io.Copy(file, content)
+		return err
 	}
 	direct := directio.NewWriter(file, 2)
-	_, err = io.Copy(direct, content)
-	return cmp.Or(err, direct.Finish(), file.Sync(), file.Close())
+	_, err := io.Copy(direct, content)
+	return cmp.Or(err, direct.Finish())
 }
 
 // makeFolder returns when a folder and those above it will survive a crash.
