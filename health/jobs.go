@@ -74,7 +74,7 @@ func JobNext(s jobs.State) remedy.Remedy {
 	if IsRemoved(s) {
 		return remedy.Stepf("the job is no longer in %s, so end it: %v", s.File, remedy.Command{"schedule", "remove", s.Name})
 	}
-	run := remedy.Command{"run", s.Name, "--config", s.File}
+	run := remedy.Command{"run", s.Name}.WithIf(s.File != "", "--config", s.File)
 	if len(s.DueHooks) > 0 {
 		return remedy.Stepf("%v && %v", run.With("--finish"), run)
 	}

@@ -78,7 +78,7 @@ func TestInstalledWatchHasNoRelativePaths(t *testing.T) {
 // A timer has no flag about which each of its runs would warn.
 func TestTimerHasOnlyTheChosenRoutes(t *testing.T) {
 	routes := notify.Config{Mail: []string{"a@b.test"}, SMTP: "b.test:25", SecretFile: "secret"}
-	if got := watchcmd.WatchArgs(watchcmd.WatchFlags{Tell: routes}); !slices.Equal(got, []string{"--smtp", "b.test:25", "--mail", "a@b.test"}) {
+	if got := watchcmd.WatchArgs(watchcmd.WatchFlags{Tell: routes}); !slices.Equal(got, []string{"--mail", "a@b.test", "--smtp", "b.test:25"}) {
 		t.Errorf("with mail: %q", got)
 	}
 	routes = notify.Config{Webhook: "https://b.test", SMTP: "b.test:25", MailFrom: "a@b.test"}
