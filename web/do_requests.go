@@ -137,7 +137,8 @@ func acknowledgeNews(_ context.Context, o *order) (report, error) {
 	if err != nil || r.Tone == bad {
 		return r, err
 	}
-	if r.Tone, r.Text = sound, say("news_done"); len(r.Points) > 0 {
+	r.Tone, r.Text = sound, say("news_done")
+	if len(r.Points) > 0 {
 		r.Tone, r.Next = watch, say("news_late")
 	}
 	return r, nil

@@ -186,7 +186,8 @@ func TestNoActionIsGreenInATroubledState(t *testing.T) {
 		var green []string
 		for _, a := range m.actions {
 			body, hasRun := m.perform(a)
-			if isGreen(body) && (hasRun || state.command == "") {
+			meetsTrouble := hasRun || state.command == ""
+			if isGreen(body) && meetsTrouble {
 				green = append(green, a.Name)
 			}
 		}

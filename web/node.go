@@ -84,7 +84,8 @@ func (s *Server) nodeView(wait time.Duration) nodeView {
 // networkOutcome words the verdict of network status. An open network has no rows.
 func networkOutcome(st node.Status, rows []census.Row, backups *backupwatch.Report) outcome {
 	o := outcome{claim: concern{Tone: sound, Text: say("node_well", "n", len(st.Vaults)), Next: say("next_none")}, word: say("mark_running")}
-	if count := netstatus.HeadcountOf(rows); len(rows) > 0 {
+	if len(rows) > 0 {
+		count := netstatus.HeadcountOf(rows)
 		o.claim.Text = say("network_reached", "able", count.Reachable(), "n", count.Operators).followedBy(o.claim.Text)
 	}
 	keys := map[backupwatch.FindingKind]string{

@@ -98,7 +98,8 @@ func (r Request) isShortage(err error) bool {
 //
 // A lone owner's errors name the folder that is at fault, and the step that helps in its state.
 func (r Request) inFolders(store situation.Store, silent bool, err error) error {
-	if !store.Alone && !store.Elsewhere || !r.isShortage(err) {
+	isOwn := store.Alone || store.Elsewhere
+	if !isOwn || !r.isShortage(err) {
 		return err
 	}
 	kind, chosen := r.kindOf(err), hasChosenSteps(err)
@@ -109,6 +110,7 @@ func (r Request) inFolders(store situation.Store, silent bool, err error) error 
 	var cause string
 	var next remedy.Plan
 	blamesRoom := isFull || errors.Is(err, table.ErrFull)
+	isExplained := chosen || !isFull // the verb has named the space, or a quota is used up
 	switch {
 	case blamesRoom && store.HasBrokenDisk() && kind != errkind.LowMargin:
 		return remedy.Fail(FolderError{store.Cause(), err}, errkind.Network, store.Next()...)
@@ -116,7 +118,7 @@ func (r Request) inFolders(store situation.Store, silent bool, err error) error 
 		return remedy.Fail(err, kind, store.MakeRoom()...)
 	case !isOfVault:
 		return err
-	case kind == errkind.Full && (chosen || !isFull): // the verb has named the space, or a quota is used up
+	case kind == errkind.Full && isExplained:
 		return err
 	case store.Elsewhere && isFull:
 		cause, next = store.Full(), store.MakeRoom()

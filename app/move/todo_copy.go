@@ -24,7 +24,8 @@ func (m *Move) TodoAfterCopy(plan *setup.Plan, out Outcome, ofSetup bool) (todo 
 	if len(plan.Charter.Guardians) > 0 {
 		add("tell_guardians", "Ask each guardian to confirm their share of the new vault:", remedy.Command{"guardian", "confirm"}.String())
 	}
-	if len(r.Behind.Devices) > 1 || len(r.Behind.Devices) > 0 && m.HasOld() {
+	hasOtherDevice := len(r.Behind.Devices) > 0 && m.HasOld()
+	if len(r.Behind.Devices) > 1 || hasOtherDevice {
 		add("join_device", "Each other machine that used the old vault must join the new one:", remedy.Command{"vault", "join", "--phrase-file", "NEW-KIT"}.String())
 	}
 	if r.Behind.Past && !m.HasOld() {

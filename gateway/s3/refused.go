@@ -102,7 +102,8 @@ func (c *call) ignores(op *operation, name, value string) bool {
 	case op.traits&anyParameter != 0: // without a value, a name of S3 asks for something other than the content
 		return value != "" || featureOf(name) == "" && !slices.ContainsFunc(c.operations, func(o operation) bool { return o.selector == name })
 	}
-	return (op.method == http.MethodGet || op.method == http.MethodHead) && hint().MatchString(name)
+	reads := op.method == http.MethodGet || op.method == http.MethodHead
+	return reads && hint().MatchString(name)
 }
 
 // isNameOfS3 reports whether a parameter selects or steers any operation or refused feature, in any letter case.

@@ -13,7 +13,9 @@ func FuzzReadOrPage(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := ReadOrPage(strings.NewReader(text), 1<<20)
-		if want, wantErr := Read(strings.NewReader(text), 1<<20); !embedded().MatchString(Text([]byte(text))) && (string(got) != string(want) || Unfit(err) != Unfit(wantErr)) {
+		want, wantErr := Read(strings.NewReader(text), 1<<20)
+		differs := string(got) != string(want) || Unfit(err) != Unfit(wantErr)
+		if differs && !embedded().MatchString(Text([]byte(text))) {
 			t.Errorf("plain text: %q, %v", got, err)
 		}
 		if strings.ContainsAny(text, "\r\x00") || len(text) > 1<<10 {

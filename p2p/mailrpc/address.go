@@ -72,8 +72,7 @@ func SignAddress(key ident.PrivateKey, a Address) (Address, error) {
 func VerifyAddress(p []byte, by ident.PublicKey) (Address, error) {
 	var s ident.Signed
 	var a Address
-	if len(p) > MaxAddress || wire.Decode(p, &s) != nil || wire.DecodeVersion(s.Object, version, &a) != nil ||
-		a.By != by || a.Number < 1 || a.Number > maxNumber || !languageTag().MatchString(a.Language) || a.To != "" && CheckAddress(a.To) != nil {
+	if len(p) > MaxAddress || wire.Decode(p, &s) != nil || wire.DecodeVersion(s.Object, version, &a) != nil || !a.isWellFormed(by) {
 		return Address{}, errors.New("the record of a mail address is malformed")
 	}
 	if err := s.Verify(by, LabelAddress, ident.CID{}); err != nil {
@@ -91,4 +90,12 @@ func (a Address) Bytes() []byte { return []byte(a.encoded) }
 // SPEC: Of two addresses by one guardian, the greater number wins, then the greater encoding.
 func (a Address) Newer(other Address) bool {
 	return cmp.Or(cmp.Compare(a.Number, other.Number), cmp.Compare(a.encoded, other.encoded)) > 0
+}
+
+func (a Address) isWellFormed(by ident.PublicKey) bool {
+	if a.To != "" && CheckAddress(a.To) != nil {
+		return false
+	}
+	isNumbered := a.Number >= 1 && a.Number <= maxNumber
+	return a.By == by && isNumbered && languageTag().MatchString(a.Language)
 }

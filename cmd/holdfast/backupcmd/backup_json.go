@@ -65,7 +65,8 @@ func followFiles(a *cli.App, b *backuprun.Backup, dryRun bool) *currentFiles {
 // changesSince returns restic's counts of changes since the previous snapshot, or nil, and lists the items
 // for -vv. The comparison fetches folders again, so it is made only if it was asked for.
 func changesSince(ctx context.Context, a *cli.App, s *vault.Session, r backuprun.Result, read *currentFiles) *snapshot.Changes {
-	if a.Verbose < 2 && (!a.IsResticJSON() || r.Snapshot.Changes != nil) {
+	needsCounts := a.IsResticJSON() && r.Snapshot.Changes == nil
+	if a.Verbose < 2 && !needsCounts {
 		return r.Snapshot.Changes
 	}
 	added, changed := map[snapshot.Type]int64{}, map[snapshot.Type]int64{}

@@ -38,7 +38,11 @@ func TestCutResults(t *testing.T) {
 			if !errors.Is(end, snaps.ErrBelow) || errors.Is(end, cli.ErrCut) != cut {
 				t.Errorf("%v: %v", cause, end)
 			}
-			if end := a.Written(nil, remedy.Stepf("look again")); cut && exit.Explain(end).Exit != exit.Full || !cut && end != nil {
+			end = a.Written(nil, remedy.Stepf("look again"))
+			if cut != (end != nil) {
+				t.Errorf("%v: %v", cause, end)
+			}
+			if cut && exit.Explain(end).Exit != exit.Full {
 				t.Errorf("%v: %v", cause, end)
 			}
 		}

@@ -179,7 +179,8 @@ func printVersion(a *cli.App, v *past.Version, flaws []catalog.FlawKind) {
 	}, func() {
 		number, what := "-", "deleted"
 		if n := v.Node; n != nil {
-			if number, what = strconv.Itoa(v.Number), string(n.Type); n.Type == snapshot.File {
+			number, what = strconv.Itoa(v.Number), string(n.Type)
+			if n.Type == snapshot.File {
 				what = prose.FormatSize(n.Size)
 			}
 		}

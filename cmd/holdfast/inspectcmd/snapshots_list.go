@@ -172,6 +172,10 @@ func listedSnapshots(ctx context.Context, a *cli.App, cat *catalog.Catalog, refs
 	}
 	all, err := cat.Snapshots(ctx, f)
 	return slices.DeleteFunc(all, func(s catalog.Snapshot) bool {
-		return !named[s.ID()] && (len(refs) > 0 || s.Info.Partial && a.IsResticJSON())
+		if named[s.ID()] {
+			return false
+		}
+		isHiddenCheckpoint := s.Info.Partial && a.IsResticJSON()
+		return len(refs) > 0 || isHiddenCheckpoint
 	}), err
 }

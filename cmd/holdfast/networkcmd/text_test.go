@@ -62,7 +62,9 @@ func TestReachInWords(t *testing.T) {
 	} {
 		status := node.ReachStatus{State: c.state, Relays: []node.RelayStatus{{Operator: "bakery"}, {Operator: "books"}}}
 		r := site.Reach{ReachStatus: status, Alone: c.alone, Addrs: []string{c.addr}}
-		if verdict, advice := reachVerdict(r), reachAdvice(r); !strings.Contains(verdict, c.verdict) || !strings.Contains(advice.String(), c.advice) || c.advice == "" && !advice.IsZero() {
+		verdict, advice := reachVerdict(r), reachAdvice(r)
+		isUnwanted := c.advice == "" && !advice.IsZero()
+		if !strings.Contains(verdict, c.verdict) || !strings.Contains(advice.String(), c.advice) || isUnwanted {
 			t.Errorf("%+v: %q, %q", c, verdict, advice)
 		}
 	}

@@ -112,7 +112,8 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 		s.Snapshot = examiner.Marked(ctx, s.Snapshot)
 		d.ReportFunc(func() cli.Message {
 			m := diskSnapshotMessage{Message: snaps.MessageOf(s.Snapshot), Proof: string(s.Proof), Released: s.Released, Abandoned: s.Abandoned, Revoked: s.Revoked}
-			if m.Height = s.Height; d.offsite != nil {
+			m.Height = s.Height
+			if d.offsite != nil {
 				m.Uploaded = cli.TimeIfSet(d.offsite.Uploaded(s.Link.CID))
 			}
 			m.Branch = prose.Mark(s.Branch.Defined(), s.Branch.Hex())

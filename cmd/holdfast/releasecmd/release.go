@@ -132,7 +132,8 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 				a.Printf("%s: %s\n", a.Column("released", "deleted"), prose.Plural(k.Segments, "segment"))
 			}
 		}
-		if k.Request.Kind != ledger.RequestCharter && (k.State.Open() || k.State == ledger.StateCertified) {
+		isUnderWay := k.State.Open() || k.State == ledger.StateCertified
+		if k.Request.Kind != ledger.RequestCharter && isUnderWay {
 			printUnfinished(a, unfinished)
 		}
 		deleting.PrintNext(a, "", k, ch, f)

@@ -217,7 +217,8 @@ func (r *Restoring) named(ctx context.Context, s *vault.Session, arg string) err
 		return err
 	}
 	r.Annotatef("%s\n", Whose(snap))
-	if ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(r.flags.filter.Paths) == 0 {
+	isInside := sub != "/" && snap.Holds(snap.SpellBySources(sub))
+	if ref == catalog.Latest && !isInside && len(r.flags.filter.Paths) == 0 {
 		TellOthers(ctx, r.App, s, snap)
 	}
 	if f := r.flags.filter; len(f.Hosts) > 1 || len(f.Tags) > 1 { // one of them is enough for a match

@@ -136,8 +136,9 @@ func printLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	}
 	st := loss.After
 	r, f := st.Report, st.Findings(standing)
+	survives := loss.Survives() || offsite.whole()
 	a.Report(whatifMessage{
-		Lose: names, Nodes: loss.Nodes, Survives: (loss.Survives() || offsite.whole()) && f.Doubt == nil,
+		Lose: names, Nodes: loss.Nodes, Survives: survives && f.Doubt == nil,
 		verdictFields: verdictFieldsOf(f, st.Asked), marginFields: marginFieldsOf(st),
 		Left: r.Live, SegmentsLost: r.LostCount, BytesLost: r.LostBytes, Lost: listOf(r.Lost, ident.CID.String),
 		Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID), BucketsLost: loss.Buckets,

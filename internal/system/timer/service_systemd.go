@@ -74,7 +74,8 @@ var plainWord = lazy.Regexp(`^[\w/.-]+$`)
 func plainWords(texts ...string) string {
 	words := make([]string, len(texts))
 	for i, text := range texts {
-		if words[i] = text; !plainWord().MatchString(text) {
+		words[i] = text
+		if !plainWord().MatchString(text) {
 			words[i] = unitWords(texts[i : i+1])
 		}
 	}

@@ -148,7 +148,10 @@ func (l *lookups) stateIn(ctx context.Context, r Reader, s catalog.Snapshot, pat
 		if n, err = l.find(ctx, t, path); err != nil {
 			t.fail(ctx, path, err)
 		} else if n == nil {
-			known = witnessOf(&s).showsDeletion(path) && (!s.Info.MayBeRelative() || l.hasSource(ctx, t, path))
+			known = witnessOf(&s).showsDeletion(path)
+			if known && s.Info.MayBeRelative() {
+				known = l.hasSource(ctx, t, path)
+			}
 		} else {
 			known = n.Type != snapshot.Dir || !s.Info.Partial // a checkpoint has whole files, but not whole folders
 		}
