@@ -188,7 +188,7 @@ func onTerminal(t *testing.T, outside *street) {
 	if word := regexp.MustCompile(`(?i)\b(charter|member|quorum|shard|segment|erasure|lane|device)`).FindString(own); word != "" {
 		t.Fatalf("word %q:\n%s", word, text)
 	}
-	s.Has(text, "type the word match", "no operator", "from 1 to 4", "invited by", "with 4 operators", "never lower", "replace only 1 operator", "must not lie", "No one will be told", "mon-fri 22:00.", "changed-kit.html")
+	s.Has(text, "type the word match", "no operator", "from 1 to 4", "invited by", "with 4 operators", "never lower", "replace an operator that is absent for 30d", "must not lie", "No one will be told", "mon-fri 22:00.", "changed-kit.html")
 	s.says(0, "retention 45d", "vault", "show")
 	s.says(0, `"long_past":{"monthly":6,"yearly":0`, "vault", "show", "--json")
 }
