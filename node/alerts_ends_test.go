@@ -47,7 +47,7 @@ func TestEndsOfAllowances(t *testing.T) {
 		ending = append(ending, policy.Allowance{Vault: ident.SumRaw([]byte{byte(i)}), Until: now.Add(-time.Hour)})
 	}
 	got := ofAllowances(append(ending, policy.Allowance{Vault: ident.SumRaw(nil), Quota: 5 << 30, Until: now.Add(time.Hour)}), now)
-	if len(got) != mostAllowanceAlerts+1 || got[0].Severity != Warning || !strings.Contains(got[0].Hint, "--quota 5368709120B") || len(examineAllowances(got)) != 1 {
+	if len(got) != mostAllowanceAlerts+1 || got[0].Severity != Warning || !strings.Contains(got[0].Remedy.String(), "--quota 5368709120B") || len(examineAllowances(got)) != 1 {
 		t.Errorf("%+v", got)
 	}
 }

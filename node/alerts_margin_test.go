@@ -32,11 +32,11 @@ func TestOneAlertNamesTheServerAndTheOwners(t *testing.T) {
 		t.Fatalf("%v", got)
 	}
 	for _, want := range []string{"vault c: backups stop after 1 more loss", "bakery at 10.0.0.3:4001", "owner, Anna, to run holdfast vault change --follow", "also tell Ben;"} {
-		if text := got[0].Text + got[0].Hint; !strings.Contains(text, want) {
+		if text := got[0].Text + got[0].Remedy.String(); !strings.Contains(text, want) {
 			t.Errorf("%q is not in %q", want, text)
 		}
 	}
-	stopped := alerts(now, vault("s", "Ida", 0, margin.Critical, dead))[0].Hint
+	stopped := alerts(now, vault("s", "Ida", 0, margin.Critical, dead))[0].Remedy.String()
 	if strings.Contains(stopped, "evict") || !strings.Contains(stopped, "node export") {
 		t.Errorf("an owner who can make no backup can cancel no eviction, and the hint is %q", stopped)
 	}

@@ -224,7 +224,7 @@ func TestAlertsOfLostVotes(t *testing.T) {
 	} {
 		l.Note(at(i+1), c.err)
 		got := alerts(c.own)
-		if len(got) <= i || got[0].Severity != c.severity || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Hint, "vault change --renew") {
+		if len(got) <= i || got[0].Severity != c.severity || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Remedy.String(), "vault change --renew") {
 			t.Errorf("%d lost: %+v", i+1, got)
 		}
 	}
@@ -266,7 +266,7 @@ func TestDiskTakesNoWrites(t *testing.T) {
 	}
 	v := b.State(nodeconfig.MainVolume)
 	alerts := ofDisk(Status{State: StateServing, Volumes: []volume.Status{v}})
-	if v.State != volume.StateServing || v.Fault == "" || v.Free != 0 || len(alerts) == 0 || alerts[0].Category != "disk" || alerts[0].Severity != Critical || alerts[0].Hint == "" {
+	if v.State != volume.StateServing || v.Fault == "" || v.Free != 0 || len(alerts) == 0 || alerts[0].Category != "disk" || alerts[0].Severity != Critical || alerts[0].Remedy.IsZero() {
 		t.Errorf("%+v, %+v", v, alerts)
 	}
 	if err := nodetest.Put(t.Context(), s, nodetest.Nonce, nodetest.Segment(t, 100_000, 2), 0); !errors.Is(err, shardrpc.ErrPaused) || errors.Is(err, shardrpc.ErrFull) {

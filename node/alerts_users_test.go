@@ -33,7 +33,7 @@ func TestAFullNodeNamesOnlyStepsThatWork(t *testing.T) {
 			Volumes: []volume.Status{{Name: "main", State: volume.StateServing, Capacity: 100 * gb, Used: 88 * gb, Free: 12 * gb, DiskFree: c.diskFree}},
 			Vaults:  []VaultStatus{{Vault: vault.String(), Report: &margin.Report{Margin: margin.Margin{BackupsStopAfter: c.backupsStopAfter}}}},
 		}
-		if hint := ofKeptRoom(s)[0].Hint; !strings.HasPrefix(hint, c.first) || strings.Contains(hint, remove) != c.deletes {
+		if hint := ofKeptRoom(s)[0].Remedy.String(); !strings.HasPrefix(hint, c.first) || strings.Contains(hint, remove) != c.deletes {
 			t.Errorf("%s: %s", name, hint)
 		}
 	}

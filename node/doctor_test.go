@@ -68,7 +68,7 @@ func TestAnAddedVolumeEndsTheAdviceToAddOne(t *testing.T) {
 	}{{gib, gib, Warning, "holdfast node volume resize main --size 2147MB"}, {gib, 0, Warning, "holdfast node volume drain main"}, {0, gib, Info, "other volumes"}} {
 		s := Status{Volumes: []volume.Status{sized("main", c.main), sized("extra", c.extra)}}
 		alerts, found := ofDisk(s), examineSpace(s)
-		if len(alerts) == 0 || alerts[0].Severity != c.severity || !strings.Contains(alerts[0].Hint, c.advice) {
+		if len(alerts) == 0 || alerts[0].Severity != c.severity || !strings.Contains(alerts[0].Remedy.String(), c.advice) {
 			t.Errorf("%+v: the alerts are %+v", c, alerts)
 		}
 		if warns := len(found) > 0; warns != (c.severity == Warning) {
@@ -86,7 +86,7 @@ func TestAlertAndDoctorAgreeOnSpace(t *testing.T) {
 	}{{0, gib, "lower"}, {99 * gib, gib / 2, "lower"}, {99 * gib, 50 * gib, "raise"}} {
 		v := volume.Status{Name: "main", State: StateServing, Capacity: 100 * gib, Used: c.used, DiskFree: c.disk, Free: min(100*gib-c.used, c.disk-volume.ReservedBytes)}
 		found := append(examineSpace(Status{Volumes: []volume.Status{v}}), judgeRoom(c.disk, v.Capacity-v.Used))
-		if alerts := ofSpace(v, nil); len(alerts) != 1 || !strings.Contains(alerts[0].Hint, c.advice) || !strings.Contains(found[0].Hint, c.advice) {
+		if alerts := ofSpace(v, nil); len(alerts) != 1 || !strings.Contains(alerts[0].Remedy.String(), c.advice) || !strings.Contains(found[0].Hint, c.advice) {
 			t.Errorf("%+v: %+v, %+v", c, alerts, found)
 		}
 	}
@@ -108,7 +108,7 @@ func TestRawErrorsStayInTheDetail(t *testing.T) {
 		t.Fatalf("%+v", alerts)
 	}
 	for _, a := range alerts {
-		if strings.Contains(a.Text+a.Hint, raw) || !strings.Contains(a.Detail, raw) || a.Hint == "" {
+		if strings.Contains(a.Text+a.Remedy.String(), raw) || !strings.Contains(a.Detail, raw) || a.Remedy.IsZero() {
 			t.Errorf("%+v", a)
 		}
 	}
