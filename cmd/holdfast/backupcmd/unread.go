@@ -50,7 +50,8 @@ func tellUnreadFile(a *cli.App, s snapshot.Stats, list []snapshot.Unread) error 
 	}
 	switch {
 	case missing > 0:
-		return backup.SourcesError{exit.WithHint(notify.WithCause(errUnread, firstUnread(list)), exit.Unread, unreadHint(list)), missingPaths(list)}
+		cause := notify.WithCause(errUnread, firstUnread(list))
+		return backup.SourcesError{Err: exit.WithHint(cause, exit.Unread, unreadHint(list)), Paths: missingPaths(list)}
 	case s.Unread > 0:
 		return exit.WithHint(errAttributes, exit.Unread, "run the same command as root, or as the owner of the files")
 	}
