@@ -73,7 +73,7 @@ func enter(b *longpast.Book, now time.Time, failure error) {
 	case b.Checked.Equal(month):
 		b.End(name)
 	case failure != nil && late:
-		b.Raise(name, "the buckets' state of "+name+" is not held yet: "+prose.Cut(prose.Gist(failure.Error()), 200))
+		b.Raise(name, "the hold on the buckets' state of "+name+" is overdue: "+prose.Cut(prose.Gist(failure.Error()), 200))
 	}
 }
 
