@@ -124,6 +124,7 @@ func TestTheWayBackCoversAllThatAnAttackHasTouched(t *testing.T) {
 
 func TestDeletedFilesAreListedAndRestored(t *testing.T) {
 	effort.Slow(t)
+	t.Setenv(asProgram, "1")
 	s := shoptest.New(t)
 	s.Backup("till", "prices", []byte("bread"))
 	s.Backup("till", "orders", []byte("rolls"))
@@ -133,7 +134,8 @@ func TestDeletedFilesAreListedAndRestored(t *testing.T) {
 	b := open(s)
 	defer b.stop()
 	b.until("snapshots", `/deleted">Deleted files`)
-	b.ask(b.until("deleted", `(?s)href="([^"]+)">Restore them all.*till/prices</bdi>`), url.Values{"target": {s.Path("back")}})
+	action := b.until("deleted", `(?s)href="([^"]+)">Restore them all.*till/prices</bdi>`)
+	b.ask(action+"?run=1", url.Values{"target": {s.Path("back")}})
 	back := s.Path("back", snapshot.PathIn(s.Path("till", "prices")))
 	eventually(s, func() (bool, string) {
 		text, err := os.ReadFile(back)
