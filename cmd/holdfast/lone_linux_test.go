@@ -20,7 +20,8 @@ var (
 	networkWord = regexp.MustCompile(`(?i)\b(seat|operator|member|charter|quorum|certificate|certified|lane|segment|shard|node|ledger)s?\b`)
 	// Paths, flags and commands keep their names.
 	keptName = regexp.MustCompile(`\S*/\S*|--[a-z-]+|holdfast (node|operator)\b`)
-	markup   = regexp.MustCompile(`(?s)<!--.*?-->|<style>.*?</style>|<[^>]*>`)
+	// The 24 words count as markup, since "seat", "member" and "segment" can be among them.
+	markup = regexp.MustCompile(`(?s)<!--.*?-->|<style>.*?</style>|<ol class="words".*?</ol>|<[^>]*>`)
 )
 
 // TestLoneOwner types the everyday commands of a person with three disks and an off-site disk, on good days and bad
