@@ -21,7 +21,7 @@ var (
 	// Paths, flags and commands keep their names.
 	keptName = regexp.MustCompile(`\S*/\S*|--[a-z-]+|holdfast (node|operator)\b`)
 	// The 24 words count as markup, since "seat", "member" and "segment" can be among them.
-	markup = regexp.MustCompile(`(?s)<!--.*?-->|<style>.*?</style>|<ol class="words".*?</ol>|<[^>]*>`)
+	markup = regexp.MustCompile(`(?s)<!--.*?-->|<style>.*?</style>|<ol class="words".*?</ol>|phrase:( [a-z]+){24}|<[^>]*>`)
 )
 
 // TestLoneOwner types the everyday commands of a person with three disks and an off-site disk, on good days and bad
