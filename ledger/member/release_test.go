@@ -212,7 +212,7 @@ func TestEmptyRelease(t *testing.T) {
 	c.wantState(request, ledger.StateCertified)
 }
 
-// Automatic expiry needs nobody's approval, and counts newer complete snapshots of the
+// Automatic expiry needs no guardian's approval, and counts newer complete snapshots of the
 // same lane and source that stay.
 func TestExpiry(t *testing.T) {
 	c := newCourt(t, atOnce, func(ch *ledger.Charter) { ch.Expiry = ledger.Expiry{After: 24 * 3600, Newer: 2} })

@@ -32,7 +32,7 @@ func (pl *Planner) spareHeld(c *Choice) {
 // run, and not now:
 //
 //   - those whose retention is not over, since no member consents to these;
-//   - those that automatic expiry will let go of, if the charter has one: they need nobody's
+//   - those that automatic expiry will let go of, if the charter has one: they need no guardian's
 //     approval then. Early asks for them all the same;
 //   - all others while guardians, or the cooling-off, have an earlier request of this
 //     policy before them, and for the length of a cooling-off after a veto. So a job that
