@@ -70,7 +70,8 @@ func (r Request) withCopies(ctx context.Context, err error) error {
 		plan = r.Situation().WithDisks(plan)
 	}
 	isNotFound := kind == errkind.Network || errors.Is(err, ownstore.ErrAbsent)
-	if len(leads) == 0 && tried == "" && isNotFound && r.Command.isUnder("recover") {
+	knowsNoCopy := len(leads) == 0 && tried == ""
+	if knowsNoCopy && isNotFound && r.Command.isUnder("recover") {
 		plan = situation.WithCopies(plan, []holdings.Lead{{Address: "ADDRESS"}})
 		plan[len(plan)-1].Text = "if only an off-site copy is left"
 	}

@@ -115,7 +115,8 @@ func bucketIn(host string) string {
 	name := (&url.URL{Host: host}).Hostname()
 	first, rest, _ := strings.Cut(name, ".")
 	hasDomain := strings.Contains(rest, ".") || rest == "localhost"
-	if !hasDomain || net.ParseIP(name) != nil || serviceLabel().MatchString(first) || s3utils.CheckValidBucketName(first) != nil {
+	mayBeBucket := !serviceLabel().MatchString(first) && s3utils.CheckValidBucketName(first) == nil
+	if !hasDomain || net.ParseIP(name) != nil || !mayBeBucket {
 		return ""
 	}
 	return first

@@ -72,7 +72,8 @@ func SignAddress(key ident.PrivateKey, a Address) (Address, error) {
 func VerifyAddress(p []byte, by ident.PublicKey) (Address, error) {
 	var s ident.Signed
 	var a Address
-	if len(p) > MaxAddress || wire.Decode(p, &s) != nil || wire.DecodeVersion(s.Object, version, &a) != nil || !a.isWellFormed(by) {
+	isDecoded := len(p) <= MaxAddress && wire.Decode(p, &s) == nil && wire.DecodeVersion(s.Object, version, &a) == nil
+	if !isDecoded || !a.isWellFormed(by) {
 		return Address{}, errors.New("the record of a mail address is malformed")
 	}
 	if err := s.Verify(by, LabelAddress, ident.CID{}); err != nil {

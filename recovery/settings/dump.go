@@ -32,7 +32,8 @@ var (
 // DumpOf recognizes the commands that setup writes. They have no place for a secret.
 func DumpOf(command []string) (d Dump, generated bool) {
 	const runuserWords = 4
-	if len(command) > runuserWords && isProgram(command[0], "runuser") && command[1] == "-u" && plainWord().MatchString(command[2]) && command[3] == "--" {
+	switchesUser := len(command) > runuserWords && isProgram(command[0], "runuser") && command[1] == "-u"
+	if switchesUser && plainWord().MatchString(command[2]) && command[3] == "--" {
 		d.User, command = command[2], command[runuserWords:]
 	}
 	var server *regexp.Regexp

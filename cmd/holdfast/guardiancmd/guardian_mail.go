@@ -209,7 +209,8 @@ func (w *mailWish) orderFor(members []ledger.Member) visit.MailOrder {
 func (w *mailWish) enterCodes(ctx context.Context, a *cli.App, v *visit.Visit, store guardian.Store, key guardian.Key) error {
 	s, err := v.Mail(ctx, store, key, w.orderFor(v.Charter().Members))
 	w.accepted = append(w.accepted, s.Accepted...)
-	for err == nil && w.address != "" && a.IsInteractive() && len(s.Names(mailrpc.StateCode)) > 0 {
+	asksForCodes := w.address != "" && a.IsInteractive()
+	for err == nil && asksForCodes && len(s.Names(mailrpc.StateCode)) > 0 {
 		line, err := a.AskLine(ctx, fmt.Sprintf("enter a code that %s has mailed to you, or nothing to do it later:", strings.Join(s.Names(mailrpc.StateCode), " or ")))
 		if err != nil || line == "" {
 			return err

@@ -16,7 +16,8 @@ var errNoAnswer = exit.WithHint(errors.New("a question was not answered, so noth
 
 // asks reports whether a question is put: it is open, and a person can answer it.
 func (s *session) asks(open bool) bool {
-	return open && !s.yes && !s.timers.Dry && s.IsInteractive()
+	takesDefaults := s.yes || s.timers.Dry
+	return open && !takesDefaults && s.IsInteractive()
 }
 
 // say prints a paragraph, wrapped for the terminal. A leading line break sets it off.
