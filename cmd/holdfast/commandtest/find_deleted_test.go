@@ -68,3 +68,14 @@ func TestDeletedFilesComeBackInTheirLastVersions(t *testing.T) {
 	_, errs = s.Run(0, "find", "--deleted", "--until", "2020")
 	s.Has(errs, "no backup since")
 }
+
+func TestAPathThatWasNeverBackedUpHasNoListOfDeletions(t *testing.T) {
+	s := shoptest.New(t)
+	s.Backup("till", "name", []byte("a file"))
+	_, errs := s.Run(exit.Failed.Code, "find", "--deleted", s.Path("office"))
+	s.Has(errs, "office was not found in 1 snapshot", "never have been backed up")
+	for _, pattern := range []string{s.Path("till"), s.Path("till") + "/", s.Path("till", "name"), s.Path(), s.Path("off*"), "office"} {
+		_, errs = s.Run(0, "find", "--deleted", pattern)
+		s.Has(errs, "no backup since")
+	}
+}

@@ -26,6 +26,7 @@ type findFlags struct {
 	ignoreCase, reverse bool
 	deleted             bool
 	target              string
+	paths               []string // the patterns that name one path, as snapshots spell it
 }
 
 func FindCommand(a *cli.App, remains snaps.Remains) *cobra.Command {
@@ -117,6 +118,9 @@ func (f *findFlags) read(patterns []string) (err error) {
 	}
 	var exact, folded []string
 	for _, p := range backupflags.WithHome(patterns) {
+		if path, isPath := pathOf(p); isPath && !f.ignoreCase {
+			f.paths = append(f.paths, path)
+		}
 		if f.deleted && isFromHere(p) {
 			p = snapshot.PatternOf(cli.Absolute(p))
 		}

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 	"holdfast/vault/view/past"
 )
@@ -47,6 +48,11 @@ func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	if len(gone) == 0 {
+		if err := q.checkBackedUp(ctx, all, f.paths); err != nil {
+			return err
+		}
+	}
 	if !f.reverse {
 		slices.SortStableFunc(gone, func(a, b past.Gone) int { return b.By.When().Compare(a.By.When()) })
 	}
@@ -66,6 +72,26 @@ func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
 		q.Say("%s gone since %s; to write them into a new folder: %v", prose.Plural(len(gone), "file"), typed.FormatTime(since), withTarget(q.Args))
 	}
 	return nil
+}
+
+// checkBackedUp fails if one of some paths is in no snapshot. An empty list would suggest that nothing is missing there.
+func (q *inquiry) checkBackedUp(ctx context.Context, all []catalog.Snapshot, paths []string) error {
+	for _, path := range paths {
+		if !q.isInAny(ctx, all, path) {
+			return q.absent(path, len(all))
+		}
+	}
+	return nil
+}
+
+// isInAny reports whether a snapshot has a path. It begins with the newest, which usually has it.
+func (q *inquiry) isInAny(ctx context.Context, all []catalog.Snapshot, path string) bool {
+	for _, s := range slices.Backward(all) {
+		if len(q.reader.History(ctx, []catalog.Snapshot{s}, path, false)) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 func (q *inquiry) printGone(gone []past.Gone, style nodeStyle) {
@@ -124,4 +150,13 @@ func withTarget(args []string) remedy.Command {
 func isFromHere(pattern string) bool {
 	first, _, _ := strings.Cut(filepath.ToSlash(pattern), "/")
 	return first == "." || first == ".."
+}
+
+// pathOf returns the path in a snapshot, if a pattern names exactly one.
+func pathOf(pattern string) (_ string, isPath bool) {
+	if isFromHere(pattern) {
+		return snapshot.PathIn(cli.Absolute(pattern)), true
+	}
+	hasWildcard := strings.ContainsAny(filepath.ToSlash(pattern), `*?[\`)
+	return snaps.PathIn(pattern), snapshot.IsAbsolute(pattern) && !hasWildcard
 }

@@ -114,13 +114,22 @@ func (q *inquiry) versions(ctx context.Context, arg string, f historyFlags) ([]*
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
-	case len(all) == 0 && q.session.Replica.Doubt() != nil:
-		return nil, poll.Absent(at, snapshot.ErrNotFound, q.session.Replica.Doubt())
-	case len(all) == 0 && q.failure == nil:
-		return nil, exit.WithRemedy(fmt.Errorf("%s was not found in %s", at, prose.Plural(len(snaps), "snapshot")), exit.Failed, remedy.Stepf("%v searches all folders",
-			remedy.Command{"find", "NAME"}))
+	case len(all) == 0:
+		return nil, q.absent(at, len(snaps))
 	}
 	return all, q.incomplete()
+}
+
+// absent returns the error for a path that none of the searched snapshots has shown.
+func (q *inquiry) absent(path string, searched int) error {
+	switch {
+	case q.session != nil && q.session.Replica.Doubt() != nil:
+		return poll.Absent(path, snapshot.ErrNotFound, q.session.Replica.Doubt())
+	case q.failure != nil:
+		return q.incomplete()
+	}
+	return exit.WithRemedy(fmt.Errorf("%s was not found in %s", path, prose.Plural(searched, "snapshot")), exit.Failed,
+		remedy.Stepf("it may never have been backed up; %v searches all folders", remedy.Command{"find", "NAME"}))
 }
 
 // restoreVersion restores nothing if a snapshot is unreadable, since the numbers may have shifted.
