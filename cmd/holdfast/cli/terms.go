@@ -71,5 +71,5 @@ func (a *App) hintForDisks(err error) remedy.Plan {
 		return exit.Explain(err).Hint
 	}
 	plan[at] = remedy.Stepf("%v says what the disks need; then run the same command again", remedy.Command{"status"}).As(plan[at].Kind)
-	return plan
+	return exit.NamingJob(err, plan)
 }

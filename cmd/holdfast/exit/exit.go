@@ -32,7 +32,7 @@ var (
 	Attention   = Kind{8, "E_ATTENTION", "permanent", "`status --exit-code`: not every byte is safe, a source is overdue, a drill or job has failed or is overdue, an operator is leaving, the buckets or a gateway have an alarm, a sudden loss is not accepted, something waits that deletes or lowers protection, or one of these cannot be checked; for `check`: nothing is damaged, but the vault is not safe; for `setup`: the backup is saved, but another step has failed"}
 	NoVault     = Kind{10, "E_NO_VAULT", "permanent", "no such vault"}
 	Busy        = Kind{11, "E_BUSY", "temporary", "another holdfast is writing to this vault on this machine, or a database that is to be restored is in use"}
-	WrongPhrase = Kind{12, "E_WRONG_PHRASE", "permanent", "wrong recovery words, passphrase or share"}
+	WrongPhrase = Kind{12, "E_WRONG_PHRASE", "permanent", "wrong recovery kit, passphrase or share"}
 	NoRight     = Kind{13, "E_NO_RIGHT", "permanent", "this device has no right to do that"}
 	Forbidden   = Kind{14, "E_RETENTION", "permanent", "retention, cooling-off or missing consent forbids it"}
 	Full        = Kind{15, "E_FULL", "temporary", "quota or disk full"}
@@ -126,7 +126,11 @@ func (i InterruptedError) Unwrap() error { return i.Err }
 // HintNothing is what is said about errors that nothing else is known about.
 const HintNothing = "nothing was saved; fix the cause and run the command again"
 
-func Explain(err error) explained { return withKept(err, explainCause(err)) }
+func Explain(err error) explained {
+	e := withKept(err, explainCause(err))
+	e.Hint = NamingJob(err, e.Hint)
+	return e
+}
 
 func explainCause(err error) explained {
 	var in InterruptedError

@@ -106,6 +106,10 @@ func wholeHint(err error, hint remedy.Plan) remedy.Remedy {
 
 // Explain gives the failure of a job's work its exit code and its hint.
 func (r jobRun) Explain(ctx context.Context, j jobs.Job, err error) error {
+	return exit.OfJob{Err: r.classify(ctx, j, err), Job: j.Name}
+}
+
+func (r jobRun) classify(ctx context.Context, j jobs.Job, err error) error {
 	switch {
 	case ctx.Err() != nil, errors.Is(err, jobs.ErrSignal):
 		if errors.Is(err, jobs.ErrHook) {
