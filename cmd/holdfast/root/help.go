@@ -116,10 +116,20 @@ func usageLines(usage string, width int) (lines []string) {
 		if inExamples {
 			lines = append(lines, line)
 		} else {
-			lines = append(lines, fitRow(line, width)...)
+			lines = append(lines, fitRow(plainSwitch(line), width)...)
 		}
 	}
 	return lines
+}
+
+// plainSwitch blanks the values that pflag prints after a switch. They stay where the switch is on by default, since
+// only =false has an effect there.
+func plainSwitch(row string) string {
+	const values = "[=true|false]"
+	if strings.HasSuffix(row, "(default true)") {
+		return row
+	}
+	return strings.Replace(row, values, strings.Repeat(" ", len(values)), 1)
 }
 
 // describe fills paragraphs anew. An indented line is a row of a table, or else an example.

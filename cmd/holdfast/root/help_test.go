@@ -57,6 +57,17 @@ func TestHelpAllListsTheWholeTree(t *testing.T) {
 	}
 }
 
+func TestOnlyASwitchThatIsOnShowsItsValues(t *testing.T) {
+	for _, args := range [][]string{{"setup", "--help"}, {"help", "all"}} {
+		if help := helpOf(t, args...); strings.Contains(help, "--json[") || !strings.Contains(help, "--json  ") {
+			t.Errorf("%q:\n%s", args, help)
+		}
+	}
+	if help := helpOf(t, "backup", "--help"); !strings.Contains(help, "--sqlite[=true|false]") {
+		t.Errorf("the help does not show how to turn --sqlite off:\n%s", help)
+	}
+}
+
 func TestTopicsHideNoCommand(t *testing.T) {
 	a, _, _ := clitest.New()
 	for _, topic := range topics {
