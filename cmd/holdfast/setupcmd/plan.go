@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -64,6 +66,28 @@ func (s *session) read(ctx context.Context, paths []string) (err error) {
 	}
 	s.plan.Pages, err = guarding.LanguageOf(s.language)
 	return err
+}
+
+// checkConfigFolder refuses a file of jobs that could not be saved after the vault is made. Only holdfast's home folder,
+// and the folders above it, are created.
+func (s *session) checkConfigFolder() error {
+	files, err := unattended.FindJobs(s.config)
+	if err != nil {
+		return err
+	}
+	home, err := cli.Home()
+	if err != nil {
+		return err
+	}
+	folder := filepath.Dir(files.Config)
+	if below, err := filepath.Rel(folder, home.Dir); err == nil && filepath.IsLocal(below) {
+		return nil
+	}
+	if _, err := os.Stat(folder); errors.Is(err, fs.ErrNotExist) {
+		return exit.WithHint(fmt.Errorf("the jobs cannot be saved in %s, because its folder does not exist", files.Config),
+			exit.Usage, "create "+folder+", or name another file with --config; nothing was made")
+	}
+	return nil
 }
 
 func (s *session) badConfig(err error) error {

@@ -183,7 +183,7 @@ func (s *session) lock(ctx context.Context) (unlock func(), err error) {
 
 func (s *installer) run(ctx context.Context, paths []string) error {
 	s.plan.Recalls = true
-	if err := cmp.Or(s.lost.readResumeFlags(), s.session.checkSavedKeys()); err != nil {
+	if err := cmp.Or(s.lost.readResumeFlags(), s.session.checkSavedKeys(), s.session.checkConfigFolder()); err != nil {
 		return err
 	}
 	if done, err := s.startFromCopy(ctx, paths); done || err != nil {

@@ -51,6 +51,7 @@ func refusals(s *street) {
 	s.says(64, "no such file", s.args(s.Path("missing"))...)
 	s.says(64, "backed up", s.args("--kit", filepath.Join(s.files, "kit.txt"))...)
 	s.says(64, "already exists", s.args("--kit", s.Path("taken.txt"))...)
+	s.says(64, "its folder does not exist", s.args("--config", s.Path("missing", "holdfast.toml"))...)
 	s.says(64, "--schedule", s.args("--schedule", "")...)
 	s.says(64, "no operator", s.args("--operator", "stranger")...)
 	s.says(64, "--cooling-off: 61d is out of range; choose from 3 days to 60 days", s.args("--cooling-off", "61d")...)
