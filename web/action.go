@@ -221,6 +221,9 @@ func (a action) formOf(o *order) form {
 // post takes one step. It does nothing while a task of the action is running, or once the attempt has a result.
 func (a action) post(w http.ResponseWriter, r *http.Request, o *order) {
 	defer http.Redirect(w, r, addressOf(r), http.StatusSeeOther)
+	if !o.Values.Has("run") { // no page has this address, so none could show the attempt
+		return
+	}
 	o.posting.Lock()
 	defer o.posting.Unlock()
 	at, last := o.attemptAt(a.key(o), r)

@@ -115,3 +115,11 @@ func TestAResultWaitsForAPageThatWasClosed(t *testing.T) {
 	}
 	p.until("vault/shop/do/invite", "is painted")
 }
+
+func TestAPostToTheEntranceLeadsToTheForm(t *testing.T) {
+	p := newPainting(t)
+	answer, body := p.ask("POST", p.url+"vault/shop/do/invite", url.Values{"colour": {"red"}})
+	if !answer.Request.URL.Query().Has("run") || !strings.Contains(body, `value="blue"`) {
+		t.Errorf("%s has no form:\n%s", answer.Request.URL, body)
+	}
+}
