@@ -65,7 +65,7 @@ func (c condition) faults() map[concern.Kind][]concern.Concern {
 	judge(replaced, concern.Concern{
 		Kind: bucketview.GatewayReplaced, Severity: concern.Note,
 		Subject: "another gateway has taken over the buckets, so this one only reads",
-		Next:    "stop this gateway; if you did not order the takeover, another person has the recovery words",
+		Next:    "stop this gateway; if you did not order the takeover, another person has the recovery kit",
 	})
 	if fine := c.Ready || c.Standby; fine || !replaced && c.now.Sub(c.refusing) >= unwritableAfter {
 		judge(!fine, c.unwritable())

@@ -118,7 +118,7 @@ func (f Facts) ofReplacements() []concern.Concern {
 }
 
 // TextSpent begins the subject of ReplacementsSpent.
-const TextSpent = "the recovery words have spent their replacements"
+const TextSpent = "the recovery kit has used up its replacements"
 
 // ofReadiness is the note on a vault whose words have spent their replacements.
 func ofReadiness(r charters.Readiness, ch ledger.Charter, closed bool, pending holders.Pending) concern.Concern {

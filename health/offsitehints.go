@@ -60,7 +60,7 @@ func nextForUnread(r destination.Record) remedy.Plan {
 // NextForFullDisk returns the remedies for a copy whose disk has no room.
 func NextForFullDisk(at remote.Address) remedy.Plan {
 	return remedy.Plan{
-		{Kind: RoomForCopy, Text: "make room there, or add a larger disk"},
+		{Kind: RoomForCopy, Text: "free some space there, or add a larger disk"},
 		{Kind: FreeInCopy, Destroys: true, Text: "to see what the copy can give up",
 			Command: remedy.Command{"offsite", "run", at.String(), "--free-now", "--phrase-file", "KIT"}},
 	}

@@ -43,7 +43,7 @@ func AskForOffer(bytes int64) remedy.Remedy {
 	if bytes > 0 {
 		size = destination.OfferFor(bytes)
 	}
-	return remedy.Remedy{Kind: OfferMore, Text: "ask your friend for more room", Command: remedy.Command{"offsite", "keep", "--offer", size}}
+	return remedy.Remedy{Kind: OfferMore, Text: "ask your friend for more space", Command: remedy.Command{"offsite", "keep", "--offer", size}}
 }
 
 // NextForFullFriend names the offer that is needed. Where a lost vault's locked copy is in the way, a disk holds
@@ -82,7 +82,7 @@ func ofRoom(r destination.Record) (all []concern.Concern) {
 		all = append(all, warning(OffsiteNearlyFull, r.ID, subject, moreRoom(s, max(s.Used, destination.WithSecond(r.Counted())))...))
 	}
 	if destination.LacksRoomForSecond(r.Counted(), s.Offer) {
-		c := note(OffsitePastHalf, "the copy at "+place+" takes over two fifths of the offer, and a new start after a fire needs room for a second copy").With(AskForOffer(destination.WithSecond(r.Counted())))
+		c := note(OffsitePastHalf, "the copy at "+place+" takes over two fifths of the offer, and a new start after a fire needs space for a second copy").With(AskForOffer(destination.WithSecond(r.Counted())))
 		c.Key = r.ID
 		all = append(all, c)
 	}

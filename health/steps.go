@@ -53,9 +53,9 @@ func RefusesBackups(st status.Status) string {
 	case v.Accept() && st.Room.Code != nil:
 		return fmt.Sprintf("no backup is possible: %v", st.Room.Code)
 	case st.OnlyLimited():
-		return "operators refused this device's last backup for lack of room for its records"
+		return "operators refused this device's last backup for lack of space for its records"
 	case v.Accept() && st.Capacity.Kept:
-		return "no backup is possible now: the vault has used up its room, and " + keptForOthers
+		return "no backup is possible now: the vault has used up its space, and " + keptForOthers
 	case v.Accept():
 		return "no backup is possible now: too many nodes are full, or take no data"
 	case st.StoppedByChange():

@@ -169,7 +169,7 @@ func (f Facts) lacksRoom() bool {
 
 func (f Facts) whyNoBackups() string {
 	if st := f.Status; st.Next(f.Standing).Kind == status.StepMoreSpace {
-		return "no backup is possible now, because the operators have no room left for vault " + f.Name + prose.Mark(st.Capacity.Kept, "; "+keptForOthers)
+		return "no backup is possible now, because the operators have no space left for vault " + f.Name + prose.Mark(st.Capacity.Kept, "; "+keptForOthers)
 	}
 	return RefusesBackups(f.Status)
 }

@@ -231,7 +231,7 @@ func ofSpace(v volume.Status, all []volume.Status) []Alert {
 	}
 	switch {
 	case oversized(v.DiskFree, v.Capacity-v.Used):
-		one.Text, one.Remedy = one.Text+", because its disk has less room than its capacity offers", HintOversized()
+		one.Text, one.Remedy = one.Text+", because its disk has less free space than its capacity offers", HintOversized()
 	case v.Fault != "":
 		one.Remedy = remedy.Stepf("correct the fault of its disk, which takes no writes")
 	case !slices.ContainsFunc(all, hasRoom):

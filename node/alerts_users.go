@@ -54,7 +54,7 @@ func moreSpace(volumes ...volume.Status) remedy.Remedy {
 		total := v.Used + min(2*now-v.Used, v.DiskFree-volume.ReservedBytes)
 		endsAlert := total-now > total/spaceLow
 		if v.State == volume.StateServing && v.Fault == "" && endsAlert {
-			return remedy.Stepf("the disk has room, so raise the capacity: %v", remedy.Command{"node", "volume", "resize", v.Name, "--size", fmt.Sprintf("%dMB", total/megabyte)})
+			return remedy.Stepf("the disk has free space, so raise the capacity: %v", remedy.Command{"node", "volume", "resize", v.Name, "--size", fmt.Sprintf("%dMB", total/megabyte)})
 		}
 	}
 	return remedy.Stepf("add a disk: %v", remedy.Command{"node", "volume", "add", "DIR", "--size", "SIZE"})

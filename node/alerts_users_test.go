@@ -13,7 +13,7 @@ import (
 
 func TestAFullNodeNamesOnlyStepsThatWork(t *testing.T) {
 	t.Parallel()
-	const gb, larger, remove = 1_000_000_000, "the disk has room, so raise the capacity: holdfast node volume resize main --size 200000MB", "to delete"
+	const gb, larger, remove = 1_000_000_000, "the disk has free space, so raise the capacity: holdfast node volume resize main --size 200000MB", "to delete"
 	vault := ident.SumRaw([]byte("cafe"))
 	for name, c := range map[string]struct {
 		diskFree         int64
@@ -22,11 +22,11 @@ func TestAFullNodeNamesOnlyStepsThatWork(t *testing.T) {
 		first            string
 		deletes          bool
 	}{
-		"the disk has room":    {500 * gb, 1, false, larger, true},
-		"it reports no space":  {math.MaxInt64, 1, false, larger, true},
-		"the offer fills it":   {14 * gb, 1, false, "add a disk", true},
-		"there is no quorum":   {500 * gb, 0, false, larger, false},
-		"the user was removed": {500 * gb, 1, true, larger, false},
+		"the disk has free space": {500 * gb, 1, false, larger, true},
+		"it reports no space":     {math.MaxInt64, 1, false, larger, true},
+		"the offer fills it":      {14 * gb, 1, false, "add a disk", true},
+		"there is no quorum":      {500 * gb, 0, false, larger, false},
+		"the user was removed":    {500 * gb, 1, true, larger, false},
 	} {
 		s := Status{
 			Capacity: 100 * gb, Free: 12 * gb, largest: policy.LargestUser{Label: "cafe", Bytes: 60 * gb, Vault: vault, Removed: c.isRemoved},

@@ -97,7 +97,7 @@ func judgeRoom(free, room int64) Finding {
 	case free == math.MaxInt64:
 		return dubious(checkDisk, remedy.Remedy{}, "the volume is present; its file system does not report free space")
 	case free < volume.ReservedBytes:
-		return bad(checkDisk, remedy.Stepf("free some space: the ledgers and shard records need room to grow"), "the file system has %d MiB free", free>>20)
+		return bad(checkDisk, remedy.Stepf("free some space: the ledgers and shard records must be able to grow"), "the file system has %d MiB free", free>>20)
 	case oversized(free, room):
 		return dubious(checkDisk, HintOversized(), "the file system has %d MiB free, but the volume's capacity needs %d MiB more", free>>20, (room+volume.ReservedBytes)>>20)
 	}

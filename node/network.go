@@ -61,7 +61,7 @@ func (n *Node) ofParticipants() []Alert {
 		alert.Severity, alert.Text = Critical, "the list of participants is damaged, so the node takes no new backups"
 		alert.Remedy = remedy.Stepf("the node fetches the list as soon as it reaches another node of the network")
 	case err != nil:
-		alert.Text, alert.Remedy = "the list of participants cannot be saved, so the node admits no participant and no new vault", remedy.Stepf("make room on the disk of the node's folder")
+		alert.Text, alert.Remedy = "the list of participants cannot be saved, so the node admits no participant and no new vault", remedy.Stepf("free some space on the disk of the node's folder")
 		alert.Detail = err.Error()
 	case errors.Is(l.CheckCurrent(n.speaker()), network.ErrRemoved):
 		alert.Text, alert.Remedy = "the other operators have removed this one from the network", remedy.Stepf("keep the node running until it is empty: %v", remedy.Command{"node", "drain"})

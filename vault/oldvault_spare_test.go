@@ -27,7 +27,7 @@ func TestAGapHasItsReasonAndOnlyAStepThatHelps(t *testing.T) {
 		{moved(oldvault.Carried{Writes: writes, Whole: true, Doubt: "too few nodes answer"}), "(too few nodes answer)", true},
 		{moved(oldvault.Carried{Writes: oldvault.Writes{Entries: 6, Undos: 2}, Proven: true, Whole: true}), "written to", true},
 		{moved(oldvault.Carried{Writes: oldvault.Writes{Entries: 7}, Proven: true, Whole: true}), "from the trash", true},
-		{moved(oldvault.Carried{Writes: writes, Proven: true, NoRoom: true, LacksStates: true}), "no room", true},
+		{moved(oldvault.Carried{Writes: writes, Proven: true, NoRoom: true, LacksStates: true}), "no space", true},
 		{moved(oldvault.Carried{Writes: writes, Proven: true, Unread: true, Chosen: true}), "could not be carried", true},
 		{moved(oldvault.Carried{Writes: writes, Proven: true, Chosen: true}), "you chose", false},
 		{moved(oldvault.Carried{Writes: writes, Proven: true, KeepsLoss: true}), "sudden loss", false},

@@ -26,14 +26,14 @@ func TestKeepingAFriendsCopy(t *testing.T) {
 	for kind, limit := range map[string]string{
 		"machine": "only on this machine", "local": "only from this local network", "may_change": "can change at home",
 	} {
-		m := newMachine(t, nil).standIn(prints(`{"message_type":"warning","message":"that disk has room for only 3 GB more"}`,
+		m := newMachine(t, nil).standIn(prints(`{"message_type":"warning","message":"that disk has space for only 3 GB more"}`,
 			`{"message_type":"keep_line","line":"hfinv1xyz","addresses":["192.0.2.5:4820"],"limit":"`+kind+`"}`)).serve()
 		const page = "do/keep-copy?run=1"
 		m.step(page, url.Values{"name": {"anna"}, "folder": {"--end"}, "offer": {"5"}}, "whole path")
 		preview := m.step(page, url.Values{"name": {"anna"}, "folder": {"/mnt/big"}, "offer": {"5"}}, "must not be able to log in")
 		body := m.step(page, confirmation(preview), "hfinv1xyz")
 		m.ran("offsite keep --offer=5GB --name=anna -- /mnt/big")
-		if !strings.Contains(body, limit) || !strings.Contains(body, "room for only 3 GB") {
+		if !strings.Contains(body, limit) || !strings.Contains(body, "space for only 3 GB") {
 			t.Errorf("%s:\n%s", kind, body)
 		}
 	}

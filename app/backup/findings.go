@@ -71,7 +71,7 @@ func alteredFindings(s *vault.Session, notes archiver.Notes) (all []Finding) {
 
 func quoteFindings(s *vault.Session, notes archiver.Notes) (all []Finding) {
 	for _, path := range notYetNamed(s, namedQuoting, snapshot.Texts(notes.Quoting)) {
-		all = append(all, Finding{Text: remedy.Stepf("%s is backed up, and has this vault's recovery words, so each machine that may read can take over the vault; take the words out of that file, and get new ones: %v",
+		all = append(all, Finding{Text: remedy.Stepf("%s is backed up, and has the 24 words of this vault's kit, so each machine that may read can take over the vault; take the words out of that file, and get new ones: %v",
 			visible.Name(path), remedy.Command{"vault", "move"})})
 	}
 	return all

@@ -30,7 +30,7 @@ import (
 const neighbours = 8
 
 // errRecount ends a turn of carrying, because others have taken the room that it had counted on.
-var errRecount = errors.New("the room has shrunk")
+var errRecount = errors.New("the free space has shrunk")
 
 // Room is what the new vault's nodes can take. Its sizes are after compression and before redundancy.
 type Room struct {
@@ -76,7 +76,7 @@ type NoRoomTodayError struct {
 }
 
 func (e NoRoomTodayError) Error() string {
-	return fmt.Sprintf("today's files need about %s, and there is room for %s", prose.FormatSize(e.Needs), prose.FormatSize(e.Free))
+	return fmt.Sprintf("today's files need about %s, and there is space for %s", prose.FormatSize(e.Needs), prose.FormatSize(e.Free))
 }
 
 // checkToday asks the new vault's nodes. Unlike RoomAt, their answers leave out quotas and the room that is kept for others.
@@ -307,7 +307,7 @@ func (m *Move) surveySizes(ctx context.Context, s *source, all []catalog.Snapsho
 
 // noteShortage enters in the result what has stayed behind.
 func (p *pass) noteShortage() {
-	const why = "there is no room for them"
+	const why = "there is no space for them"
 	if p.short == nil {
 		return
 	}

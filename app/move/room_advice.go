@@ -34,7 +34,7 @@ func sizeToOffer(room Room, lacks int64) string {
 func (m *Move) MoreRoom(room Room, lacks int64) remedy.Remedy {
 	size := sizeToOffer(room, lacks)
 	if m.IsOnOwnDisks() {
-		return remedy.Remedy{Kind: situation.KindOf(status.StepMakeRoom), Text: "make room on the store's disks, and run the same command again"}
+		return remedy.Remedy{Kind: situation.KindOf(status.StepMakeRoom), Text: "free some space on the store's disks, and run the same command again"}
 	}
 	more := situation.MoreSpace(situation.KindOf(status.StepMoreSpace), askToOffer(room, size), size, room.LimitedBy...)
 	more = more.Then("; then run the same command again")

@@ -32,7 +32,7 @@ func sizesOf(ctx context.Context, s *vault.Session) (sizes, error) {
 	z := sizes{bytes: map[ident.PublicKey]map[int64]int64{}, sets: map[ident.CID]ledger.Set{}}
 	stored, err := segments.Custody(ctx, s.Replica)
 	if err != nil {
-		return z, fmt.Errorf("count the room: %w", err)
+		return z, fmt.Errorf("measure the free space: %w", err)
 	}
 	for _, lane := range s.Replica.DeviceLanes() {
 		z.bytes[lane] = map[int64]int64{}
@@ -64,7 +64,7 @@ func (z sizes) readSets(ctx context.Context, s *vault.Session) error {
 		s.Replica.FetchBodies(ctx, live)
 		for set, err := range segments.ReferenceSets(ctx, s.Replica, live) {
 			if err != nil {
-				return fmt.Errorf("count the room: %w", err)
+				return fmt.Errorf("measure the free space: %w", err)
 			}
 			z.sets[set.Entry] = set
 		}

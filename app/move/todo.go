@@ -45,7 +45,7 @@ func (m *Move) Todo(plan *setup.Plan, out Outcome) (all []Task) {
 	if len(devices) > 0 {
 		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:", late.String())
 	}
-	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
+	add("restart", "Restart a gateway, watch, web UI or mount that you have started by hand.")
 	add("keep_old", "Keep the old nodes until the new kit is off this machine and the new vault passes this check"+prose.Mark(r.Thin, ", which it does not yet")+":",
 		remedy.Command{"status", "--exit-code", "--vault", m.Name}.String())
 	if SourceOf(m.Home, m.New).Whole && destination.Any(m.Home, m.Name) {

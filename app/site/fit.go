@@ -15,7 +15,7 @@ import (
 
 // What keeps a machine from running a new node. Both are found before an invitation is used.
 var (
-	ErrNoRoom = errkind.New(errkind.Full, "the disk has no room for a node")
+	ErrNoRoom = errkind.New(errkind.Full, "the disk has too little free space for a node")
 	ErrListen = errkind.New(errkind.Config, "the node cannot listen on that address")
 )
 

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrExceeded says that a transaction would have raised a prefix above its limit. Nothing was changed.
-var ErrExceeded = errors.New("the quota of this prefix has no room for this; delete objects, old versions or unfinished uploads, " +
+var ErrExceeded = errors.New("this would exceed the quota of this prefix; delete objects, old versions or unfinished uploads, " +
 	"or ask the gateway's owner for a larger quota")
 
 // Limits that are no sizes.

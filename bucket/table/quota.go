@@ -8,7 +8,7 @@ import (
 )
 
 // ErrQuota says that a transaction would have raised the content of some rows above their Quota. Nothing was changed.
-var ErrQuota = errors.New("the bucket's quota has no room for this; delete objects, old versions or unfinished uploads, " +
+var ErrQuota = errors.New("this would exceed the bucket's quota; delete objects, old versions or unfinished uploads, " +
 	"or ask the gateway's owner for a larger quota")
 
 // Quota limits the content of a group of rows: those whose keys are the same up to their first zero byte.

@@ -123,7 +123,7 @@ func (s State) Shortage() string {
 	}
 	if s.OwnStore {
 		return fmt.Sprintf("compaction needs %d MiB more in the store to free scattered deletions; "+
-			"make that room, unless as much deleted data is about to leave", (seatsOfAStore*s.Needs+1<<20-1)>>20)
+			"provide that space, unless as much deleted data is about to leave", (seatsOfAStore*s.Needs+1<<20-1)>>20)
 	}
 	return fmt.Sprintf("compaction needs %d MiB more at each node to free scattered deletions; "+
 		"ask the operators for that, unless as much deleted data is about to leave", (s.Needs+1<<20-1)>>20)

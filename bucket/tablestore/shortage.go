@@ -20,7 +20,7 @@ const (
 	roomPoll    = 100 * time.Millisecond
 )
 
-var errMoving = fmt.Errorf("%w: the gateway is moving to nodes that have room", table.ErrUnavailable)
+var errMoving = fmt.Errorf("%w: the gateway is moving to nodes that have free space", table.ErrUnavailable)
 
 // shortage is what is known while a seat is full. It is safe for concurrent use.
 type shortage struct {

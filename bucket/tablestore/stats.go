@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	intolerant = "the vault's code leaves no room: writes or restarts stop while as many nodes are away as the vault otherwise survives"
-	tight      = "uploads are refused, and little room is left for deletions"
+	intolerant = "the vault's code leaves no margin: writes or restarts stop while as many nodes are away as the vault otherwise survives"
+	tight      = "uploads are refused, and little space is left for deletions"
 )
 
 // ErrWaits is the trouble of a Store whose commit waits for its turn.

@@ -122,7 +122,7 @@ func (o *loneOwner) losesDisk() {
 	}
 	o.types("repair", "nothing is missing")
 	o.types("run shop", "succeeded")
-	o.types("store add e --phrase-file kit --yes", "has room")
+	o.types("store add e --phrase-file kit --yes", "has space")
 	o.types("news", "")
 }
 

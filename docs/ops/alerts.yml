@@ -19,7 +19,7 @@ groups:
           severity: critical
         annotations:
           summary: "a segment can lose {{ $value }} more shards"
-          description: "These segments are repaired first. If the alert persists, nodes are missing and no other node has room for their shards: bring them back, or add an operator."
+          description: "These segments are repaired first. If the alert persists, nodes are missing and no other node has space for their shards: bring them back, or add an operator."
       - alert: HoldfastRepairStuck
         expr: max by (job) (holdfast_segments_below_target) > 0 and on (job) max by (job) (holdfast_repair_oldest_seconds) > 172800
         for: 1h

@@ -319,7 +319,7 @@ class Disks:
                 parity = read_or_less("{}/spare/parity/{}-{}".format(*match.groups()), 0, 256 << 20)
                 payload = mend(lambda offset, count: read_or_less(path, offset, count), parity)[start:start + length]
                 if payload and blake3(payload) == digests[index]:
-                    warn(f"{path} was mended from its parity")
+                    warn(f"{path} was repaired from its parity")
                     rows[index] = payload
         if len(rows) == k:
             return memoryview(b"".join(rows.get(i) or rebuild_row(i, rows) for i in range(k)))[:size]

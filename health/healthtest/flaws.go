@@ -70,7 +70,7 @@ func ofData() []Flaw {
 		{health.AllDeleted, "holdfast trash undo", func(f *health.Facts) {
 			f.Status.Deleted = []requests.Deletion{{Request: f.Vault, Snapshots: 3, Until: Now().Add(time.Hour)}}
 		}},
-		{health.NoBackups, "no room left", func(f *health.Facts) { f.Status.Room.Needed = 14 }},
+		{health.NoBackups, "no space left", func(f *health.Facts) { f.Status.Room.Needed = 14 }},
 		{health.HistoryMissing, "show less of vault shop", func(f *health.Facts) {
 			f.Standing.Older, f.Standing.Freshness = []string{"till"}, ledger.FreshUnknown
 		}},

@@ -35,7 +35,7 @@ func (s Store) forOwnStore(step status.Step) remedy.Plan {
 	case len(step.Folders) > 0 && s.HasFault(), slices.ContainsFunc(step.Full, s.IsBroken):
 		return s.Next()
 	case s.Elsewhere && is(status.StepMakeRoom, status.StepMoreSpace):
-		return only(GoToStore, "make room on the store's machine; "+remedy.Here+" there says how", remedy.Command{"status"})
+		return only(GoToStore, "free some space on the store's machine; "+remedy.Here+" there says how", remedy.Command{"status"})
 	case s.Elsewhere && is(status.StepAskOperators):
 		return only(GoToStore, "on the store's machine, "+newest, nil)
 	case !s.Alone:

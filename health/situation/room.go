@@ -46,7 +46,7 @@ func LargerDisks(s seating.Store) (plan remedy.Plan) {
 func LargerOffer(kind remedy.Kind, ask string, operators ...string) remedy.Remedy {
 	return remedy.Remedy{
 		Kind: kind, Names: operators, Command: remedy.Command{"node", "volume", "resize", "main", "--size", "TOTAL"},
-		Text: ask + "; on a disk that has room, a larger offer is enough: " + remedy.Here,
+		Text: ask + "; on a disk that has free space, a larger offer is enough: " + remedy.Here,
 	}
 }
 
@@ -61,7 +61,7 @@ func MoreSpace(kind remedy.Kind, ask, size string, operators ...string) remedy.R
 // BesideKeptRoom returns the alternatives to more space for a vault that has reached the room which nodes keep for others.
 // Without a quorum nothing can be deleted.
 func BesideKeptRoom(vault string, hasQuorum bool) remedy.Plan {
-	plan := only(AllowVault, "or ask the operators to let this vault use the kept room", remedy.Command{"node", "allow", vault})
+	plan := only(AllowVault, "or ask the operators to let this vault use the reserved space", remedy.Command{"node", "allow", vault})
 	if !hasQuorum {
 		return plan
 	}

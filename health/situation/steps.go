@@ -87,7 +87,7 @@ func wordsOf(s status.Step) remedy.Remedy {
 	case status.StepOtherCopy:
 		return remedy.Stepf("%v; if none does, %v names what is lost", ifElsewhere(), check)
 	case status.StepMakeRoom:
-		return MoreSpace("", "repair has no room, so ask "+names+" for more space", "SIZE")
+		return MoreSpace("", "repair has no free space, so ask "+names+" for more space", "SIZE")
 	case status.StepMove:
 		return remedy.Stepf("too few operators have their votes to rescue this vault, so move to a new one: %v", remedy.Command{"vault", "move"})
 	case status.StepBackupAgain:

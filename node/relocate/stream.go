@@ -30,7 +30,7 @@ var (
 	ErrStream   = errors.New("the other side does not speak as holdfast node move does")
 	ErrCut      = errors.New("the connection has ended")
 	ErrOccupied = errors.New("the new folder is in use")
-	ErrNoRoom   = errors.New("the new machine lacks the room")
+	ErrNoRoom   = errors.New("the new machine has too little free space")
 )
 
 const (

@@ -61,7 +61,7 @@ func CauseOf(why error) string {
 		if diskfault.Of(why) == diskfault.NoInodes {
 			return "its disk has no inodes left"
 		}
-		return "its disk has no room left"
+		return "its disk has no space left"
 	case probe.Denied:
 		return "the node's user may not write to its disk"
 	case probe.Failing:
@@ -110,7 +110,7 @@ func AdviceOn(why error) remedy.Remedy {
 	case probe.ReadOnly:
 		return remedy.Stepf("look at the system's log (dmesg) for the error behind it, check the file system (fsck), mount it for writing again, and start the node again")
 	case probe.Full:
-		const room = "make room on the disk: bytes (df) or inodes (df -i), whichever is used up; "
+		const room = "free some space on the disk: bytes (df) or inodes (df -i), whichever is used up; "
 		if errors.Is(why, store.ErrPaused) {
 			return remedy.Stepf("%sthe node tries again by itself", room)
 		}

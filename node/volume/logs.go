@@ -59,7 +59,7 @@ func (p *Stores) spareAfterLog(ctx context.Context, size, later int64) (int64, e
 		twice = min(twice, share.Room(diskshare.Append)-2*size)
 	}
 	if main < size || twice < 0 {
-		return 0, fmt.Errorf("%w: logs need room on the main volume, and as much again to become shards", store.ErrFull)
+		return 0, fmt.Errorf("%w: logs need space on the main volume, and as much again to become shards", store.ErrFull)
 	}
 	return min(main-size, twice/2), nil
 }

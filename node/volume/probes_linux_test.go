@@ -93,7 +93,7 @@ func TestAStartFreesTheReserveOnlyOfAFullDisk(t *testing.T) {
 }
 
 func TestPausedVolumeIsNotSaidToServe(t *testing.T) {
-	if advice := AdviceOn(unopened(syscall.ENOSPC)); !strings.Contains(advice.String(), "make room") || strings.Contains(advice.String(), "served") {
+	if advice := AdviceOn(unopened(syscall.ENOSPC)); !strings.Contains(advice.String(), "free some space") || strings.Contains(advice.String(), "served") {
 		t.Error(advice)
 	}
 }

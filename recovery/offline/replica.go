@@ -123,7 +123,7 @@ func (v *Vault) cacheLink(cache *history.History, l history.Link) error {
 	}
 	_, hasBody := cache.CachedBody(l)
 	if cache.CachedLink(l.Entry.Lane, l.Entry.Height) == nil || !hasBody && l.Entry.Kind != ledger.KindHold {
-		return fmt.Errorf("entry %.8s cannot be written to %s; check that its disk has room", l.CID.Hex(), cache.Dir)
+		return fmt.Errorf("entry %.8s cannot be written to %s; check that its disk has free space", l.CID.Hex(), cache.Dir)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func (f *Folder) Copy(ctx context.Context, path string, info fs.FileInfo) (copie
 			return nil, nil, err
 		}
 	}
-	return nil, nil, fmt.Errorf("%v; make room for a copy, or set HOLDFAST_CACHE to a folder on a larger disk", err)
+	return nil, nil, fmt.Errorf("%v; free enough space for a copy, or set HOLDFAST_CACHE to a folder on a larger disk", err)
 }
 
 // openCopy makes a copy in a new folder, which Windows keeps until the copy is closed.

@@ -282,7 +282,7 @@ func (chg *Changer) Prepare(ctx context.Context, e seal.Entropy, c Change) (Plan
 	}
 	if same && !c.Renew && !c.Thaw && c.Request.IsZero() {
 		if !ledger.SameShares(next, chg.Charter()) && !chg.madeShares(ctx) {
-			chg.Warn("these guardians are already appointed, but their shares are not known to come from this machine, and a confirmation does not prove that they recover the vault. This machine cannot tell after 180 days or an upgrade. If you did not appoint them, someone else has your recovery words. To make new shares, add --renew")
+			chg.Warn("these guardians are already appointed, but their shares are not known to come from this machine, and a confirmation does not prove that they recover the vault. This machine cannot tell after 180 days or an upgrade. If you did not appoint them, someone else has your recovery kit. To make new shares, add --renew")
 		}
 		return Planned{}, nil
 	}

@@ -324,7 +324,7 @@ func (chg *Changer) asked(ctx context.Context, c Change, want ledger.Charter) (P
 		}
 		// Only their author knows whether new shares open the root secret.
 		if request.IsZero() && !ledger.SameShares(next, want) && r.Nonce != chg.nonceFor(r.Successor) {
-			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. It is not used. If you made it elsewhere or with an earlier version, keep its approvals and its wait with %v; if not, someone else has your recovery words: have it vetoed",
+			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. It is not used. If you made it elsewhere or with an earlier version, keep its approvals and its wait with %v; if not, someone else has your recovery kit: have it vetoed",
 				r.CID().Hex(), remedy.Command{"vault", "change", fmt.Sprintf("%.8s", r.CID().Hex()), "--phrase-file", "FILE"})
 			continue
 		}

@@ -40,7 +40,7 @@ func foreignRecipient(chain ledger.Chain, e seal.Entropy) (ledger.Charter, bool)
 // CheckRecipient warns if new snapshots may hold data that the vault's own words do not open.
 func CheckRecipient(rep *replica.Replica, e seal.Entropy) {
 	if c, found := foreignRecipient(rep.Chain(), e); found {
-		rep.Warn("rule set %d encrypts new data to a key that is not yours: someone else has your recovery words. Switch back to your own key with %v, and move to a new vault: %v",
+		rep.Warn("rule set %d encrypts new data to a key that is not yours: someone else has your recovery kit. Switch back to your own key with %v, and move to a new vault: %v",
 			c.Number, remedy.Command{"vault", "change", "--rotate", "--phrase-file", "KIT"}, remedy.Command{"vault", "move"})
 	}
 }

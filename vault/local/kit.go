@@ -111,7 +111,7 @@ func readKit(r io.Reader) (k Kit, err error) {
 		case f.Key == "pointer" && k.Pointer == "":
 			k.Pointer, _, _ = strings.Cut(typed.Plain(f.Value()), " ")
 		case f.Key == "phrase" && found:
-			return k, fmt.Errorf("%w: line %d: a second set of recovery words", ErrKit, f.Line)
+			return k, fmt.Errorf("%w: line %d: a second set of 24 words", ErrKit, f.Line)
 		case f.Key == "phrase":
 			found = true
 			if k.Entropy, err = seal.ParsePhrase(strings.Join(f.Rest, "\n")); err != nil {

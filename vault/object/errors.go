@@ -12,7 +12,7 @@ var (
 	// placed. The reasons of the holders are wrapped beside it.
 	ErrTooFewHolders = errkind.New(errkind.Network, "the data could not be stored in enough places")
 	// ErrFull is ErrTooFewHolders where room or quota was what was missing.
-	ErrFull = errkind.New(errkind.Full, "there is no room for the data")
+	ErrFull = errkind.New(errkind.Full, "there is no space for the data")
 	// ErrTooLarge says that a commit's metadata does not fit into one segment.
 	ErrTooLarge = errors.New("the metadata of the commit is too large")
 	// ErrFlushed says that File or Tree came after Flush, or Finish before it.

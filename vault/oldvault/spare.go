@@ -115,7 +115,7 @@ func (m Move) Gap(writes Writes) (_ Gap, isOpen bool) {
 	case c.Whole:
 		return Gap{}, false
 	case c.NoRoom:
-		return Gap{Why: "it has history for which the new vault had no room", Late: "once there is room, " + carries}, true
+		return Gap{Why: "it has history for which the new vault had no space", Late: "once there is free space, " + carries}, true
 	case c.Unread:
 		return Gap{Why: "it has data that could not be carried", Late: "once the cause is removed, " + carries}, true
 	case c.Chosen:

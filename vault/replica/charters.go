@@ -252,7 +252,7 @@ func (rep *Replica) cutVoid(ctx context.Context, lane ident.PublicKey) error {
 	}
 	// Members vote only on top of a final entry, so at most the last one was not final.
 	if void := len(links) - keep; void > 1 {
-		rep.Warn("a change of the rules made %d entries of lane %s void, although some were final. Too many members broke the rules, and the recovery words may be stolen. Move to a new vault with %v, and back up again",
+		rep.Warn("a change of the rules made %d entries of lane %s void, although some were final. Too many members broke the rules, and the recovery kit may be stolen. Move to a new vault with %v, and back up again",
 			void, lane.Short(), remedy.Command{"vault", "move"})
 	} else {
 		rep.Warn("%d entries of lane %s were certified but never became final; a change of the rules made them void", void, lane.Short())

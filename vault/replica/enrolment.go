@@ -46,7 +46,7 @@ func (rep *Replica) takeEnrolment(ctx context.Context, st poll.Standing) error {
 		case p.Keys != (seal.Keys{}) && keys != p.Keys:
 			// The words give a vault one set of keys, for ever. What is stored with another
 			// set nobody reads who has only the words.
-			rep.Warn("the keys sent to this machine are not the vault's keys: someone else has your recovery words. The keys are not used; move to a new vault: %v",
+			rep.Warn("the keys sent to this machine are not the vault's keys: someone else has your recovery kit. The keys are not used; move to a new vault: %v",
 				remedy.Command{"vault", "move"})
 		case keys != p.Keys || !covers(p.Identities, ids, rep.History.Grants[rep.Device()].Rights):
 			p.Keys, p.Identities, changed = keys, ids, true
@@ -129,7 +129,7 @@ func (rep *Replica) checkFirstKeys(ctx context.Context, st poll.Standing, keys s
 			continue
 		}
 		if other != keys {
-			return errors.New("this machine was sent two different sets of keys: someone else has the recovery words; move to a new vault: holdfast vault move")
+			return errors.New("this machine was sent two different sets of keys: someone else has the recovery kit; move to a new vault: holdfast vault move")
 		}
 		invited = invited || b.Grant.CID() == rep.Profile.Grant.CID()
 	}

@@ -124,7 +124,7 @@ func (rep *Replica) takeMovesOf(ctx context.Context, a poll.Answer[movesPage], n
 var errMoves = errors.New("no later placement of a page verifies")
 
 // errNoRoom says that too many of a member's receipts wait for other members.
-var errNoRoom = errors.New("no room to remember a later placement")
+var errNoRoom = errors.New("no space to remember a later placement")
 
 // takePageOfMoves verifies a page and writes it down with the place where it ends. What
 // does not verify, or too few members count, is left out: any holder may sign that it has a

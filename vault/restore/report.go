@@ -48,7 +48,7 @@ func ReportIn(target, name string) *Report {
 // mistyped snapshot does not cost it.
 func (r *Report) Begin() error {
 	if !r.inTarget && r.replacesSecret() {
-		return fmt.Errorf("%s holds recovery words, a share or a key, and would be replaced; name another file", r.Path)
+		return fmt.Errorf("%s holds a recovery kit, a share or a key, and would be replaced; name another file", r.Path)
 	}
 	r.waiting = true
 	if info, err := os.Stat(r.Path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || isDescriptor(r.Path) {

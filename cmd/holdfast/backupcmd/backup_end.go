@@ -72,7 +72,7 @@ func awayText(a *cli.App, r backuprun.Result) remedy.Remedy {
 	why += prose.Mark(len(r.Refused) > 0, " ("+r.Refused.String()+")")
 	by := remedy.Stepf("the network does it by itself")
 	if len(r.Full) > 0 {
-		why, by = why+" (no room at "+prose.Some(r.Full)+")", remedy.Stepf("%v says what that takes", remedy.Command{"status"})
+		why, by = why+" (no space at "+prose.Some(r.Full)+")", remedy.Stepf("%v says what that takes", remedy.Command{"status"})
 	}
 	return remedy.Stepf("some spare data is still to be placed%s; %v, and the snapshot is safe until then", why, by)
 }

@@ -25,7 +25,7 @@ func ReadList(a *cli.App, origin Origin, name string, limits ListLimits) ([]byte
 	p, from, err := readListFile(a, origin.Dir, name, limits)
 	switch {
 	case HoldsSecret(p):
-		return nil, fmt.Errorf("%s holds recovery words, a share or a key, and is not a list; to leave a file out of the backup, use %s", name, origin.Name("exclude"))
+		return nil, fmt.Errorf("%s holds a recovery kit, a share or a key, and is not a list; to leave a file out of the backup, use %s", name, origin.Name("exclude"))
 	case err != nil || from == nil:
 	case len(p) > 0:
 		a.Lists = append(a.Lists, from)

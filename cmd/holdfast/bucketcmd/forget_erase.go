@@ -116,7 +116,7 @@ func printErasure(a *cli.App, e bucketpast.Erasure) {
 	}
 	a.Printf("the last byte leaves the nodes at about %s\n", typed.FormatTime(e.Last))
 	if e.ByRequest {
-		a.Printf("that needs a request with --older-than, since not all states expire by routine\n")
+		a.Printf("that needs a request with --older-than, since not all states expire automatically\n")
 	}
 	if e.OpenLoss {
 		a.Printf("a sudden loss keeps its data until you accept it; see %v\n", remedy.Command{"loss", "list"})

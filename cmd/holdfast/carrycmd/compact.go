@@ -208,7 +208,7 @@ func printCompaction(a *cli.App, s *vault.Session, plan *compact.Plan, applied b
 		a.Printf("free    about %s on the %s%s\n", prose.FormatSize(max(0, plan.Freed())), a.Terms("nodes", "disks"), prose.Mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
 		a.Printf("when    %s\n", waitsText(a.Clock(), retained, cooling, trash))
 		if plan.Later.Segments > 0 {
-			a.Printf("part    the nodes have room for only a part now; when its space is free, run %v again for about %s more\n",
+			a.Printf("part    the nodes have space for only a part now; when its space is free, run %v again for about %s more\n",
 				remedy.Command{"compact"}, prose.FormatSize(plan.Later.Freed))
 		}
 		if !applied {

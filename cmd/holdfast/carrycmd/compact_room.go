@@ -35,13 +35,13 @@ func waysToRoom(s *vault.Session, later compact.Later) (why string, _ remedy.Pla
 	const unless = "unless a recent deletion is about to free space, "
 	switch {
 	case later.Quota:
-		return "this device's quota leaves too little room", remedy.Plan{health.NextForRoom(status.Capacity{Quota: true})[0].After(unless)}
+		return "this device's quota leaves too little space", remedy.Plan{health.NextForRoom(status.Capacity{Quota: true})[0].After(unless)}
 	case later.FitsKept:
-		return "the nodes keep their last room for others", remedy.Plan{{
+		return "the nodes keep their last free space for others", remedy.Plan{{
 			Kind: situation.AllowVault, Command: remedy.Command{"node", "allow", s.Replica.Vault().String()},
-			Text: unless + "ask the operators to let this vault use that room",
+			Text: unless + "ask the operators to let this vault use that space",
 		}, situation.MoreSpace(situation.AskForSpace, "or ask them for more space", "SIZE")}
 	}
 	more := situation.MoreSpace(situation.AskForSpace, unless+"ask the operators for a larger quota or more space", "SIZE")
-	return "the nodes have too little room for this vault", remedy.Plan{more}
+	return "the nodes have too little free space for this vault", remedy.Plan{more}
 }

@@ -212,7 +212,7 @@ func kitStaysOut(s *shoptest.Shop, backUp caller) {
 		put(s, filepath.Join(dir, name), content)
 	}
 	typed := filepath.Join(dir, "typed")
-	s.Has(backUp(s, order{paths: []string{dir, s.Kit}}, 0), dir+"/diary is backed up, and has this vault's recovery words", typed+" is backed up")
+	s.Has(backUp(s, order{paths: []string{dir, s.Kit}}, 0), dir+"/diary is backed up, and has the 24 words of this vault's kit", typed+" is backed up")
 	stored := map[string]bool{s.Kit: false, dir + "/diary": true, typed: true}
 	for name := range copies {
 		stored[dir+"/"+name] = false

@@ -113,7 +113,7 @@ func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.S
 type needsWords struct{ error }
 
 func (needsWords) Error() string {
-	return "nothing was requested: in a vault without guardians, deleting needs the recovery words"
+	return "nothing was requested: in a vault without guardians, deleting needs the recovery kit"
 }
 
 func (e needsWords) Unwrap() error { return e.error }

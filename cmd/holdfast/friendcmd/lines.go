@@ -54,7 +54,7 @@ func (k *keeping) sayUse(s friend.Space, kind invitation.Kind) {
 		k.Say("send this line privately; it works once, within %s", prose.Plural(int(friendrpc.LineLife.Hours()/24), "day"))
 		k.Say("your friend then runs: %v", remedy.Command{"offsite", "add", "LINE"})
 		k.Say("that machine must not be able to log in here or write to this disk, or a thief there could destroy the copy")
-		k.Say("offer three times the size of the copy: a new start after a fire needs room for a second one")
+		k.Say("offer three times the size of the copy: a new start after a fire needs space for a second one")
 		k.adviseRoute()
 	}
 }

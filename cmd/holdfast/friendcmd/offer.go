@@ -130,7 +130,7 @@ func (k *keeping) sayOffered(s friend.Space) error {
 	case rest < 0:
 		k.WarnAs(messages.WarnLittleRoom, "the copy already takes %s; it stays, but no more backups fit", prose.FormatSize(held.Counted()))
 	case rest > held.Room:
-		k.WarnAs(messages.WarnLittleRoom, "that disk has room for only %s more", prose.FormatSize(held.Room))
+		k.WarnAs(messages.WarnLittleRoom, "that disk has space for only %s more", prose.FormatSize(held.Room))
 	}
 	if mounts.IsVolatile(s.Dir) {
 		k.WarnAs(messages.WarnVolatile, "%s is in memory, so the copy is lost at each reboot", s.Dir)

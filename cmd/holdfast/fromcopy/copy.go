@@ -117,7 +117,7 @@ func (c *Copy) open(ctx context.Context, cfg download.Config) (reading context.C
 	return reading, err
 }
 
-const hintCopyTo = "add --copy-to DIR, a folder with room for the download"
+const hintCopyTo = "add --copy-to DIR, a folder with enough free space for the download"
 
 // Announce says how much traffic and room a download takes, and refuses one that does not fit.
 // Restored is the size of the files that are then made of it, or 0.

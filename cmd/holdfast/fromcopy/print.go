@@ -104,10 +104,10 @@ func (c *Copy) printPlan(part string, cost download.Cost, restored int64) {
 		a.Annotatef("to download for %s: nothing\n", part)
 	}
 	if part == Data && cost.Room() > 0 {
-		a.Annotatef("room for the download: %s in %s\n", prose.FormatSize(cost.Room()), cli.FileName(c.Dir))
+		a.Annotatef("space needed for the download: %s in %s\n", prose.FormatSize(cost.Room()), cli.FileName(c.Dir))
 	}
 	if restored > 0 {
-		a.Annotatef("room for the restored files: %s\n", prose.FormatSize(restored))
+		a.Annotatef("space needed for the restored files: %s\n", prose.FormatSize(restored))
 	}
 }
 

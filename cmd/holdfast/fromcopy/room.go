@@ -27,12 +27,12 @@ func (c *Copy) RoomFor(cost download.Cost) room.Need {
 func (f Flags) CheckRoom(needs []room.Need) error {
 	var lacks []string
 	for _, t := range room.Short(needs) {
-		lacks = append(lacks, fmt.Sprintf("the disk with %s has room for %s, and %s is needed for %s",
+		lacks = append(lacks, fmt.Sprintf("the disk with %s has space for %s, and %s is needed for %s",
 			t.Path, prose.FormatSize(t.Usable), prose.FormatSize(t.Bytes), strings.Join(t.For, " and ")))
 	}
 	if len(lacks) == 0 || f.NoRoomCheck {
 		return nil
 	}
-	hint := "make room, or name a folder on a larger disk" + prose.Mark(f.Address != "", "; --copy-to DIR puts a download elsewhere")
+	hint := "free some space, or name a folder on a larger disk" + prose.Mark(f.Address != "", "; --copy-to DIR puts a download elsewhere")
 	return exit.WithHint(errors.New(strings.Join(lacks, "; ")), exit.Full, hint+"; --no-room-check begins all the same")
 }

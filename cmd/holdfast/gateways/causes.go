@@ -65,7 +65,7 @@ func causes(otherWriter remedy.Plan) []cause {
 		{changes.ErrForgotten, exit.Failed, remedy.Planf("nothing was changed; give a later --since, or bring back deleted objects with --to TIME --missing")},
 		{changes.ErrTwoKeys, exit.Usage, remedy.Planf("nothing was changed; give --key the ID of the key that you mean")},
 		{gateway.ErrTooEarly, exit.Failed, remedy.Planf("nothing was changed; choose a later time, or one from %v", remedy.Command{"hold", "list"})},
-		{tablestore.ErrNotErased, exit.Failed, remedy.Planf("run the command again once there is room and the uploads have ended; %v finds damage", remedy.Command{"check"})},
+		{tablestore.ErrNotErased, exit.Failed, remedy.Planf("run the command again once there is free space and the uploads have ended; %v finds damage", remedy.Command{"check"})},
 		{tablestore.ErrNoState, exit.Usage, remedy.Planf("%v shows the held states", remedy.Command{"hold", "list"})},
 		{bucketpast.ErrNewest, exit.Failed, remedy.Planf("delete the objects, and repeat this command after the gateway's next commit")},
 		{bucketpast.ErrLocked, exit.Forbidden, remedy.Planf("nothing was changed; with --drop-locked these versions leave the bucket, and holds keep their data until their dates")},

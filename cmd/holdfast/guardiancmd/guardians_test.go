@@ -49,7 +49,7 @@ func TestGuardedBy(t *testing.T) {
 		charter ledger.Charter
 		want    string
 	}{
-		{ledger.Charter{}, "guardians: none; the recovery words alone open the vault, and losing them loses everything"},
+		{ledger.Charter{}, "guardians: none; the recovery kit alone opens the vault, and losing it loses everything"},
 		{ledger.Charter{Guardians: three, Threshold: 2, Secret: []byte{1}}, "guardians: 2 of 3 recover the key, and approve (Anna, Ben, Cleo); 1 may be lost"},
 		{ledger.Charter{Guardians: three, Threshold: 3}, "guardians: 3 of 3 approve (Anna, Ben, Cleo); the key cannot be recovered from them"},
 	} {

@@ -39,7 +39,7 @@ func PrintGuardians(a *cli.App, c ledger.Charter) {
 func GuardedBy(c ledger.Charter) string {
 	n := len(c.Guardians)
 	if n == 0 {
-		return "guardians: none; the recovery words alone open the vault, and losing them loses everything"
+		return "guardians: none; the recovery kit alone opens the vault, and losing it loses everything"
 	}
 	var names []string
 	for _, g := range c.Guardians {

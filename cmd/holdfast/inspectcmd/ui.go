@@ -36,7 +36,7 @@ func UICommand(a *cli.App) *cobra.Command {
 	var f uiFlags
 	c := &cobra.Command{
 		Use: "ui", Short: "show this machine's vaults and node in a web browser", Args: cli.Exactly(0),
-		Long: "Opens a page that shows whether each vault is safe, who holds it, its backups, jobs and\n" +
+		Long: "Opens the web UI, which shows whether each vault is safe, who holds it, its backups, jobs and\n" +
 			"deletions. It can run a job, find and download files, and restore into a new folder. It can also\n" +
 			"change jobs, guardians, machines and operators, and asks for the kit where that is needed.\n" +
 			"The web UI is served on this machine only, until Ctrl-C. Its address contains a secret that\n" +

@@ -73,7 +73,7 @@ func pinsCommand(a *cli.App) *cobra.Command {
 					return fmt.Errorf("cannot tell whether the vault has pins: %w", table.ErrUnavailable)
 				}
 				endPins(a, pinsMessage{listed, state.Stale})
-				return a.Written(nil, remedy.Stepf("make room and run the same command again"))
+				return a.Written(nil, remedy.Stepf("free disk space and run the same command again"))
 			})
 		},
 	}

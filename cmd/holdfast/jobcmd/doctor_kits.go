@@ -28,7 +28,7 @@ func findKits(ctx context.Context, h local.Home) doctor.Kits {
 
 func (e *examination) kits() {
 	for _, path := range e.onDisk.Found {
-		e.note(node.Dubious, "kit", remedy.Remedy{Text: kitHint(e.home, path)}, "%s holds a vault's recovery words, which give a thief all of its data", path)
+		e.note(node.Dubious, "kit", remedy.Remedy{Text: kitHint(e.home, path)}, "%s holds a vault's recovery kit, which gives a thief all of its data", path)
 	}
 	if len(e.onDisk.Unread) > 0 {
 		e.note(node.Skipped, "kit", remedy.Remedy{}, "not searched: %s", prose.Some(e.onDisk.Unread))

@@ -187,7 +187,7 @@ func (e *examination) room(f health.Facts) {
 	}
 	switch text := health.RoomText(room); {
 	case !room.Known:
-		e.note(node.Skipped, "quota", remedy.Command{"status"}.Step(), "the room cannot be measured while too few %s take data", e.a.Terms("nodes", "disks"))
+		e.note(node.Skipped, "quota", remedy.Command{"status"}.Step(), "the capacity cannot be measured while too few %s take data", e.a.Terms("nodes", "disks"))
 	case !room.Low():
 		e.good("quota", "%s", text)
 	case e.alone && !room.Quota:
@@ -214,7 +214,7 @@ func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
 	case len(st.Voters.Lost) > 0:
 		e.note(node.Dubious, "backup", remedy.Stepf("%v", f.PlanFor(st.NextForVotes(standing))), "%s; %s", st.Voters.Names(), health.UntilStuck(st.Voters))
 	default:
-		e.good("backup", "enough members vote, and enough nodes have room")
+		e.good("backup", "enough members vote, and enough nodes have free space")
 	}
 }
 

@@ -36,7 +36,7 @@ func DemoCommand(a *cli.App, disposable Disposable) *cobra.Command {
 		Use: "demo [PATH]", Short: "demonstrate backup, failures and recovery on this machine", Args: cli.Between(0, 1),
 		Long: "Starts 8 nodes of 8 operators as real processes. One dies, and the others replace it. The demo\n" +
 			"backs up PATH (default: the Go toolchain's source, or sample files where Go is not installed).\n" +
-			"An administrator with the recovery words then tries to delete everything, two nodes are wiped\n" +
+			"An administrator with the recovery kit then tries to delete everything, two nodes are wiped\n" +
 			"during a restore, two more are killed, and the owner's machine and recovery kit are destroyed.\n" +
 			"Two of three guardians recover the vault on a new machine, and every file is compared. The demo\n" +
 			"takes about a minute, uses only this machine, and leaves no processes or files behind.\n\n" +
@@ -141,7 +141,7 @@ func demo(ctx context.Context, a *cli.App, source string) (err error) {
 		{"make a vault; the recovery kit goes on paper, a share of it to each guardian", s.create},
 		{"a founder dies, and a newcomer takes its place without the owner", s.replaceFounder},
 		{"back up " + s.source, s.backUp},
-		{"an administrator with the recovery words tries to delete everything", s.rogue},
+		{"an administrator with the recovery kit tries to delete everything", s.rogue},
 		{"wipe the disks of 2 nodes while a restore runs", s.restoreUnderFire},
 		{"kill 2 more operators: half of all disks are gone", s.killTwo},
 		{"throw the owner's machine away, and burn the paper", s.loseMachine},
@@ -181,7 +181,7 @@ func (s *story) note(format string, args ...any) {
 func (s *story) finish() {
 	total := time.Since(s.began)
 	s.Reportf(demoSummaryMessage{SecondsElapsed: total.Seconds(), Steps: s.step, Identical: true},
-		"\nhalf of the operators, the owner's machine and the paper were lost, and an administrator tried to delete everything; every byte is back (%s)\n", prose.FormatSpan(total))
+		"\nhalf of the operators, the owner's machine and the kit were lost, and an administrator tried to delete everything; every byte is back (%s)\n", prose.FormatSpan(total))
 }
 
 // cleanUp ends the nodes and removes the folder, also after an interruption.

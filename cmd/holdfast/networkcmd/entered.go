@@ -28,7 +28,7 @@ func printEntered(a *cli.App, kind string, e site.Entered, o *offerFlags) {
 	case e.Again:
 		a.Warn("the node exists, and goes on offering %s; to change that, set capacity in its node.toml", size)
 	default:
-		a.WarnAs(messages.WarnLittleRoom, "the disk of %s has no room for %s, so the node offers %s; to add a disk: %v",
+		a.WarnAs(messages.WarnLittleRoom, "the disk of %s has no space for %s, so the node offers %s; to add a disk: %v",
 			o.dir, o.size, size, remedy.Command{"node", "volume", "add", "PATH", "--size", "SIZE"})
 	}
 	if e.Running != nil {

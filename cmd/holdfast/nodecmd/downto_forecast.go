@@ -74,13 +74,13 @@ func obstacleText(o drain.Obstacle) string {
 	case drain.OutdatedMembers:
 		return "too few members of " + vaults + " are upgraded"
 	case drain.UnapprovedMember:
-		return "no moved shard is freed while " + vaults + " has a member that the recovery words alone have added"
+		return "no moved shard is freed while " + vaults + " has a member that the recovery kit alone has added"
 	case drain.RemovedOperator:
 		return "shards of buckets are not freed, because an operator was removed from " + vaults
 	case drain.NotChosen:
 		return "these shards of buckets have another holder, but this node did not hand them over"
 	}
-	return "no other node has room and may hold them without lowering their margin, or one of their holders is down"
+	return "no other node has free space and may hold them without lowering their margin, or one of their holders is down"
 }
 
 // obstacleHint is the next step when nothing can move.

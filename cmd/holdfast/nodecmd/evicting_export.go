@@ -77,7 +77,7 @@ func (e *exportCommand) run(ctx context.Context, args []string) error {
 	copied, err := set.ExportTo(ctx, e.to, vaults)
 	bar.Close()
 	if err != nil {
-		return exit.WithHint(err, exit.Explain(err).Exit, "check that the folder of --to is writable and has room; the same command continues")
+		return exit.WithHint(err, exit.Explain(err).Exit, "check that the folder of --to is writable and has free space; the same command continues")
 	}
 	e.print(copied)
 	return e.judge(set, copied)

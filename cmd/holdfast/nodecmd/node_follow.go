@@ -75,5 +75,5 @@ func stuckHint(unread bool) remedy.Remedy {
 	if unread {
 		return remedy.Stepf("the running node ignores --without; upgrade and restart it")
 	}
-	return remedy.Stepf("no shard has moved for a minute; other nodes may be full, or keep their last room for others; ask the vaults' owners to run %v, which names their next step; --without VAULT leaves out a vault that is abandoned", remedy.Command{"status"})
+	return remedy.Stepf("no shard has moved for a minute; other nodes may be full, or keep their last free space for others; ask the vaults' owners to run %v, which names their next step; --without VAULT leaves out a vault that is abandoned", remedy.Command{"status"})
 }

@@ -142,7 +142,7 @@ func explainMove(err error) error {
 	case errors.Is(err, relocate.ErrOccupied):
 		return exit.WithHint(err, exit.Usage, "name a new or empty folder, as with --to HOST:FOLDER or --volume NAME=PATH")
 	case errors.Is(err, relocate.ErrNoRoom):
-		return exit.WithHint(err, exit.Full, "make room there, or name another disk with --to HOST:FOLDER or --volume NAME=PATH")
+		return exit.WithHint(err, exit.Full, "free some space there, or name another disk with --to HOST:FOLDER or --volume NAME=PATH")
 	case errors.Is(err, relocate.ErrIncomplete):
 		return exit.WithHint(err, exit.Failed, "if it was copied to another folder, name that with --dir; otherwise, "+again)
 	case errors.Is(err, relocate.ErrNoMove):

@@ -19,10 +19,10 @@ import (
 // describeRoom says at a pairing whether the offer is large enough. Space is zero in a dry run.
 func (a *adding) describeRoom(need offsite.Need, space remote.SpaceState) {
 	free := prose.Mark(space.Offer > 0, ", and the space has "+prose.FormatSize(max(0, space.Offer-space.Used))+" free")
-	a.paragraph(fmt.Sprintf("It takes about %s now%s. Replaced data stays there for months. A new start after a fire needs room for a second copy, "+
+	a.paragraph(fmt.Sprintf("It takes about %s now%s. Replaced data stays there for months. A new start after a fire needs space for a second copy, "+
 		"so the offer should be three times the copy's size.", prose.FormatSize(need.AtFriend), free))
 	if destination.LacksRoomForSecond(need.AtFriend, space.Offer) {
-		a.WarnAs(messages.WarnLittleRoom, "the offer has too little room for two copies; %s", health.AskForOffer(destination.WithSecond(need.AtFriend)))
+		a.WarnAs(messages.WarnLittleRoom, "the offer has too little space for two copies; %s", health.AskForOffer(destination.WithSecond(need.AtFriend)))
 		a.toldOfHalf = true
 	}
 }
@@ -32,7 +32,7 @@ func (r *running) warnOfShortfall() func(*offsite.Shortfall) {
 	var once sync.Once
 	return func(s *offsite.Shortfall) {
 		once.Do(func() {
-			next := "make room there, or add a larger disk"
+			next := "free some space there, or add a larger disk"
 			if s.Record.Address.IsFriend() {
 				next = health.NextForFullFriend(s.Record)[0].String()
 			}

@@ -35,7 +35,7 @@ func Begin(ctx context.Context, a *cli.App, phraseFile string, yes bool) (*atonc
 		return nil, cli.ErrChecked
 	}
 	if phraseFile == "" {
-		return nil, exit.WithHint(errors.New("skipping the waiting times needs the recovery words"), exit.Usage, "add --phrase-file KIT")
+		return nil, exit.WithHint(errors.New("skipping the waiting times needs the recovery kit"), exit.Usage, "add --phrase-file KIT")
 	}
 	kit, err := a.ReadKit(phraseFile)
 	if err != nil {

@@ -124,7 +124,7 @@ func (d *deadDisks) restoreObjects(ctx context.Context, target string) error {
 	bars := d.watchReading(ctx)
 	w, err := d.WriteObjects(ctx, target)
 	if bars.Close(); err != nil {
-		return exit.WithHint(err, exit.Explain(err).Exit, "check that the target is writable and has room; the same command continues")
+		return exit.WithHint(err, exit.Explain(err).Exit, "check that the target is writable and has free space; the same command continues")
 	}
 	m := objectsMessage{Objects: w.Objects, Bytes: w.Bytes, Missing: []string{}}
 	for _, id := range slices.SortedFunc(maps.Keys(w.Failed), ident.CID.Compare) {

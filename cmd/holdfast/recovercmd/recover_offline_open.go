@@ -204,7 +204,7 @@ func (d *deadDisks) copyFirst(ctx context.Context, cfg offline.Config, dir strin
 	copied, err := d.set.CopyTo(ctx, dir, vaults)
 	bars.Close()
 	if err != nil {
-		return nil, exit.WithHint(err, exit.Explain(err).Exit, "check that the folder of --copy-to is writable and has room; the same command continues")
+		return nil, exit.WithHint(err, exit.Explain(err).Exit, "check that the folder of --copy-to is writable and has free space; the same command continues")
 	}
 	d.printCopied(copied, dir)
 	d.refused, d.uncopied, d.reused = d.set.Denied(), d.set.Unsearched(), copied.Skipped > 0

@@ -15,7 +15,7 @@ import (
 	"holdfast/snapshot/filetarget"
 )
 
-var errSecret = errors.New("holds recovery words, a share or a key, which a restore does not replace")
+var errSecret = errors.New("holds a recovery kit, a share or a key, which a restore does not replace")
 
 // CheckTarget refuses a target that is of no use whatever the snapshot has. OneSnapshot says that a single file may be
 // meant.

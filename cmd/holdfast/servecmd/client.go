@@ -25,7 +25,7 @@ func printKey(a *cli.App, k accesskeys.Key, endpoint string) error {
 			a.Printf("# then try: aws --endpoint-url %s s3 %s\n", shell.Quote(endpoint), firstCommand(k))
 		}
 	})
-	return a.Written(nil, remedy.Stepf("make room, remove the key and add it again: %v", remedy.Command{"s3", "key", "remove", k.Name}))
+	return a.Written(nil, remedy.Stepf("free disk space, remove the key and add it again: %v", remedy.Command{"s3", "key", "remove", k.Name}))
 }
 
 // printVariables prints lines for a shell. It leaves out an empty endpoint.

@@ -62,7 +62,7 @@ func keyDerive(a *cli.App) *cobra.Command {
 			if d.longest > portableID {
 				a.Warn("an ID has %d characters, and some clients accept only %d; a shorter prefix gives a shorter ID", d.longest, portableID)
 			}
-			return a.Written(nil, remedy.Stepf("make room, and run the command again"))
+			return a.Written(nil, remedy.Stepf("free disk space, and run the command again"))
 		},
 	}
 	cli.SpanFlag(c.Flags(), &f.life, "for", 0, "how long the keys work, such as 90d; at most 10y (required)")

@@ -236,7 +236,7 @@ func explainKeys(err error) error {
 			remedy.Stepf("choose another one, or change that key's rights: %v", remedy.Command{"s3", "key", "change", "NAME", "--allow", "RIGHT"}))
 	case errors.Is(err, accesskeys.ErrFull):
 		return exit.WithRemedy(err, exit.Config,
-			remedy.Stepf("remove a key, which also ends its derived keys and frees the room of their revocations: %v", remedy.Command{"s3", "key", "remove", "NAME"}))
+			remedy.Stepf("remove a key, which also ends its derived keys and frees the space of their revocations: %v", remedy.Command{"s3", "key", "remove", "NAME"}))
 	case errors.Is(err, accesskeys.ErrBook):
 		return exit.WithHint(err, exit.Config, gateways.HintBook)
 	case errors.Is(err, accesskeys.ErrDangling):

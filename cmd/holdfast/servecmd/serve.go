@@ -87,7 +87,7 @@ func (p *process) lasting(c *cobra.Command) {
 func (p *process) flags(c *cobra.Command) {
 	p.lasting(c)
 	cli.SpanFlag(c.Flags(), &p.stop, "stop-timeout", gateways.StopTime, "how long a stop waits for running requests and the last commit")
-	c.Flags().BoolVar(&p.takeOver, "take-over", false, "replace the gateway that writes now; needs the recovery words")
+	c.Flags().BoolVar(&p.takeOver, "take-over", false, "replace the gateway that writes now; needs the recovery kit")
 	c.Flags().StringVar(&p.phrase, "phrase-file", "", "with --take-over: file with the kit or the 24 words; - for standard input")
 	c.Flags().StringVar(&p.at, "at", "",
 		"with --read-only: serve the state at this `time`; with --take-over: go on from it, and drop later writes")

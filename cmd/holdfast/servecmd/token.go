@@ -104,7 +104,7 @@ func printToken(a *cli.App, c gateway.Config, k accesskeys.Key, endpoint string)
 		a.Printf("# token %s is the last word of this command, and is shown only this once\n", k.Name)
 		a.Printf("ipfs pin remote service add %s %s %s\n", shell.Quote(c.Name), shell.Quote(endpoint), pinning.Token(k))
 	})
-	return a.Written(nil, remedy.Stepf("make room, remove the token and add it again: %v", remedy.Command{"ipfs", "token", "remove", k.Name}))
+	return a.Written(nil, remedy.Stepf("free disk space, remove the token and add it again: %v", remedy.Command{"ipfs", "token", "remove", k.Name}))
 }
 
 func listTokens(_ context.Context, a *cli.App, c gateway.Config, _ []string) error {

@@ -180,8 +180,8 @@ func (m *mover) showBehind(b move.Behind) {
 	item(!m.move.BucketsAt.IsZero(), "all writes to the buckets after "+typed.FormatTime(m.move.BucketsAt))
 	item(b.Deleted > 0, prose.Plural(b.Deleted, "deleted snapshot")+", which may still be in the trash")
 	item(b.Checkpoints > 0, prose.Plural(b.Checkpoints, "checkpoint")+" that later snapshots have replaced")
-	item(b.NoRoom > 0, fmt.Sprintf("the snapshots and held states that had no room (%d), with their holds", b.NoRoom))
-	item(b.Buckets, "the buckets, which had no room, with their locks")
+	item(b.NoRoom > 0, fmt.Sprintf("the snapshots and held states that did not fit (%d), with their holds", b.NoRoom))
+	item(b.Buckets, "the buckets, which did not fit, with their locks")
 	item(len(m.move.Leave) > 0, "the strict holds and locks of "+strings.Join(m.move.Leave, ", "))
 	item(len(m.move.Skip) > 0, "the data of "+strings.Join(m.move.Skip, ", "))
 	if b.Quorum {

@@ -200,7 +200,7 @@ func (m *mover) announceCopy(s move.Survey) error {
 		return err
 	}
 	stored := m.copy.SizeWithout(s.IsReleased) * seats.Count / seats.Readable
-	m.session.line("room for the new vault, with its redundancy: about %s", prose.FormatSize(stored))
+	m.session.line("space needed for the new vault, with its redundancy: about %s", prose.FormatSize(stored))
 	if m.move.Created() || len(m.session.skip) > 0 { // it needs an unknown part of that
 		return nil
 	}

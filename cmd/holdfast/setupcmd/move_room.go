@@ -45,10 +45,10 @@ func roomMessageOf(s move.Shortage) messages.MoveRoom {
 
 func (m *mover) showSpace(e move.SpaceCounted) {
 	if e.Room.Lacks(e.Needs) > 0 {
-		m.session.WarnAs(messages.WarnLittleRoom, "the history needs about %s, and there is room for %s; the move will list what does not fit, and ask before it leaves that behind",
+		m.session.WarnAs(messages.WarnLittleRoom, "the history needs about %s, and there is space for %s; the move will list what does not fit, and ask before it leaves that behind",
 			prose.FormatSize(e.Needs), prose.FormatSize(e.Room.Free))
 	} else if m.session.timers.Dry {
-		m.session.say("The data needs about %s, and there is room for %s.", prose.FormatSize(e.Needs), prose.FormatSize(e.Room.Free))
+		m.session.say("The data needs about %s, and there is space for %s.", prose.FormatSize(e.Needs), prose.FormatSize(e.Room.Free))
 	}
 }
 
@@ -62,7 +62,7 @@ func (m *mover) adviseForToday(err error, short move.NoRoomTodayError) error {
 // SPEC: It lists what would stay behind, with holds and locks, and switches only if you accept that.
 func (m *mover) settleShortage(ctx context.Context, s move.Shortage) error {
 	m.session.Record(roomMessageOf(s))
-	m.session.say("\nThe rest of the old vault needs about %s. There is room for %s, of which some must stay free for backups. "+
+	m.session.say("\nThe rest of the old vault needs about %s. There is space for %s, of which some must stay free for backups. "+
 		"These would stay behind, in the old vault alone:", prose.FormatSize(s.Needs), prose.FormatSize(s.Free))
 	for _, line := range shortageLines(s) {
 		m.session.line("  %s", line)
@@ -85,7 +85,7 @@ func (m *mover) settleShortage(ctx context.Context, s move.Shortage) error {
 func (m *mover) errNoRoom(s move.Shortage) error {
 	plan := remedy.Plan{m.move.MoreRoomFor(s)}
 	if m.move.Stage == move.Moved {
-		return exit.WithRemedy(errors.New("nothing was carried, because there is no room for all of it"), exit.Full,
+		return exit.WithRemedy(errors.New("nothing was carried, because there is no space for all of it"), exit.Full,
 			append(plan, remedy.Remedy{Text: "to carry what fits, add --" + leaveHistoryFlag})...)
 	}
 	again := m.retry
@@ -98,7 +98,7 @@ func (m *mover) errNoRoom(s move.Shortage) error {
 	plan = append(plan,
 		remedy.Remedy{Text: "another disk can keep a copy of the history", Command: remedy.Command{"offsite", "add", "DIR", "--vault", m.plan.Name}},
 		situation.GivingUp("to switch without the history", again.With("--"+leaveHistoryFlag)))
-	text := "this machine was not switched, because there is no room for the history"
+	text := "this machine was not switched, because there is no space for the history"
 	if m.goesFirst {
 		text += "; its jobs back up into the new vault, so keep both kits"
 	}

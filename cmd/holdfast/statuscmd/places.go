@@ -83,7 +83,7 @@ func spaceText(d space.Disk, now time.Time) string {
 // printSpace says of each disk what is free, and what takes the rest.
 func printSpace(a *cli.App, v statusView) {
 	if room := v.roomSummary(); room != "" {
-		a.Printf("room: %s\n", room)
+		a.Printf("capacity: %s\n", room)
 	}
 	for _, d := range v.space {
 		a.Printf("space: %s\n  used by %s\n", spaceText(d, v.Now), d.TakersText())

@@ -186,7 +186,7 @@ func (r *repairing) obstacle(ctx context.Context) error {
 	case f.Status.Report.LostCount > 0:
 		code, why = exit.OutOfReach, "some data cannot be read now"
 	case step.Kind == status.StepMakeRoom, step.Kind == status.StepMoreSpace:
-		why = r.app.Terms("the nodes have no room for them", "the disks have no room for them")
+		why = r.app.Terms("the nodes have no space for them", "the disks have no space for them")
 	case step.Kind == status.StepStartGateway:
 		why = "only a gateway can complete the newest writes to the buckets"
 	case len(step.Partial) > 0 && len(step.Partial) == len(step.Names) && len(step.Folders) == 0:

@@ -140,7 +140,7 @@ func deletion(ch ledger.Charter, withMembers bool) string {
 	cooling := prose.FormatSpan(ch.Terms().Cooling)
 	who := fmt.Sprintf("%d of %d guardians, then %s in which any one of them can veto", ch.Threshold, len(ch.Guardians), cooling)
 	if len(ch.Guardians) == 0 {
-		who = fmt.Sprintf("the recovery words, then %s in which the owner and every full device can veto", cooling)
+		who = fmt.Sprintf("the recovery kit, then %s in which the owner and every full device can veto", cooling)
 	}
 	text, expiry := begin+" "+who, "no request"
 	if withMembers {

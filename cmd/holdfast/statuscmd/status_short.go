@@ -123,7 +123,7 @@ func (v statusView) consequences(a *cli.App) (lines []string) {
 		switch c.Kind {
 		case health.DiskLow, health.OperatorTrouble: // the verdict and the rows of space name the disks
 		case health.JobFailed:
-			lines = append(lines, "job "+c.Key+" has failed for this reason; once there is room: "+a.Sprintf("%v", c.Plan()))
+			lines = append(lines, "job "+c.Key+" has failed for this reason; once there is free space: "+a.Sprintf("%v", c.Plan()))
 		default:
 			lines = append(lines, a.Sprintf("%v", c.Sentence()))
 		}
@@ -162,7 +162,7 @@ func (v statusView) summary(a *cli.App) (rows []string) {
 	for _, row := range [][2]string{
 		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.Status.Buckets)},
 		longPastRow(v.LongPast),
-		{"guardians", v.guardianSummary()}, {"room", v.roomSummary()}, {"operators", v.operatorSummary()},
+		{"guardians", v.guardianSummary()}, {"capacity", v.roomSummary()}, {"operators", v.operatorSummary()},
 		{"stored", placesSummary(v.Status.Places)}, {"schedule", v.jobSummary()}, {"drill", a.Sprintf("%v", v.drillSummary())},
 	} {
 		if row[1] != "" {

@@ -243,7 +243,7 @@ func afterwards(loss status.Loss, standing poll.Standing, copies []holdings.Copy
 	st := loss.After
 	backups := "backups would go on"
 	if st.Voters.Accept() && !st.Room.Enough() {
-		backups = fmt.Sprintf("no backup would be possible: %d of a segment's shards would find a node with room, and %d are needed", st.Room.Shards, st.Room.Needed)
+		backups = fmt.Sprintf("no backup would be possible: %d of a segment's shards would find a node with free space, and %d are needed", st.Room.Shards, st.Room.Needed)
 	}
 	if st.Room.Code != nil || st.OnlyLimited() {
 		backups = health.RefusesBackups(st)

@@ -69,7 +69,7 @@ func (m *machine) agree(ctx context.Context, question string, yes bool) error {
 
 // sayOutcome shows the room and the promise after a change.
 func (m *machine) sayOutcome(today, next seating.Choice) {
-	m.Say("the store has room for about %s of new data%s", prose.FormatSize(next.Room),
+	m.Say("the store has space for about %s of new data%s", prose.FormatSize(next.Room),
 		prose.Mark(today.Room > 0, fmt.Sprintf("; it had %s", prose.FormatSize(today.Room))))
 	if len(m.layout.Active()) == seats.Count { // with seats elsewhere, only status knows
 		m.Say("%v", thisstore.PromiseOf(m.layout))
@@ -88,6 +88,6 @@ func (m *machine) warnOfNoGain(before seating.Store, next seating.Choice) {
 		return
 	}
 	if larger := situation.LargerDisks(m.measure(nil)); larger != nil {
-		m.Warn("this has given no more room; for that, %v", larger)
+		m.Warn("this has added no capacity; for that, %v", larger)
 	}
 }

@@ -47,7 +47,7 @@ func (f *ownerFlags) need(m *machine, c ledger.Charter) error {
 	}
 	switch {
 	case f.kit == nil:
-		return exit.WithRemedy(errors.New("replacing a dead disk needs the recovery words"), exit.Usage,
+		return exit.WithRemedy(errors.New("replacing a dead disk needs the recovery kit"), exit.Usage,
 			remedy.Stepf("add --phrase-file KIT"),
 			remedy.Stepf("get a new one first: %v", remedy.Command{"vault", "move", "--allow-few-operators"}).When("if the kit is lost"))
 	case f.kit.Entropy.OwnerKey().Public() != c.Owner:

@@ -65,7 +65,7 @@ func Rebuild(ctx context.Context, a *cli.App, s site.Site, saved identity.Saved)
 		return r, err
 	}
 	if c.Capacity < saved.Config.Capacity {
-		a.Warn("the disk of %s has no room for %s, so the node offers %s; to add a disk: %v",
+		a.Warn("the disk of %s has no space for %s, so the node offers %s; to add a disk: %v",
 			s.Dir, prose.FormatSize(saved.Config.Capacity), prose.FormatSize(c.Capacity), remedy.Command{"node", "volume", "add", "PATH", "--size", "SIZE"})
 	}
 	if !slices.Equal(c.Listen, saved.Config.Listen) {

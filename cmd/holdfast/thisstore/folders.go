@@ -180,7 +180,7 @@ func explain(err error) error {
 	case errors.Is(err, ownstore.ErrJoined):
 		return exit.WithHint(err, exit.Usage, "leave out --store; or give the store a home of its own, by setting "+cli.EnvHome)
 	case errors.Is(err, ownstore.ErrBusy):
-		return exit.WithHint(err, exit.Busy, "end the backup, off-site run, gateway, page or other program that uses it, and run the command again")
+		return exit.WithHint(err, exit.Busy, "end the backup, off-site run, gateway, web UI or other program that uses it, and run the command again")
 	case errors.Is(err, seats.ErrNone):
 		return exit.WithRemedy(err, exit.NoVault, remedy.Stepf("to make one: %v", remedy.Command{"setup", "PATH", "--store", "DIR"}))
 	}

@@ -163,7 +163,7 @@ func printVault(a *cli.App, s *vault.Session) {
 		a.PrintSentence(skips)
 	}
 	if v.LongPast.On() {
-		a.Printf("long past: %s\n", v.LongPast)
+		a.Printf("monthly and yearly snapshots: %s\n", v.LongPast)
 	}
 	if showsNetwork {
 		a.Printf("%v\n", versionSettings(a, s.Replica.Charter()))

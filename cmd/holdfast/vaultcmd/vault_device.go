@@ -45,7 +45,7 @@ func deviceAdd(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "add FILE --rights RIGHTS --phrase-file FILE", Short: "enrol a machine that has written a join request", Args: cli.Exactly(1),
 		Long: "Records the machine in the vault's ledger and writes an invitation for it. This needs the\n" +
-			"recovery words and a quorum of the members. The quota counts the machine's shards on all\n" +
+			"recovery kit and a quorum of the members. The quota counts the machine's shards on all\n" +
 			"operators together: with code 4/8, half of it is data. Adding a machine again replaces its\n" +
 			"rights.\n\n" +
 			"A request that was swapped on its way would enrol another machine. To rule that out, pass the\n" +
@@ -203,7 +203,7 @@ func deviceRevoke(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "revoke DEVICE --phrase-file FILE", Short: "revoke a device permanently", Args: cli.Exactly(1),
 		Long: "DEVICE is a name, a key, or the beginning of a key. The revocation is recorded in the vault's\n" +
-			"ledger, which needs the recovery words and a quorum of the members; from then on they refuse the\n" +
+			"ledger, which needs the recovery kit and a quorum of the members; from then on they refuse the\n" +
 			"device. Its backups stay, and it may have kept copies of what it has read.\n\n" +
 			"If the device had read rights, new data is encrypted with a new key, which the remaining devices\n" +
 			"with read rights receive. After 16 changes in two years, this waits for the cooling-off period;\n" +

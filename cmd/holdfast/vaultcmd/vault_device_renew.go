@@ -23,7 +23,7 @@ func deviceRenew(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "renew DEVICE --phrase-file FILE", Short: "give a device a new end date or quota", Args: cli.Exactly(1),
 		Long: "DEVICE is a name, a key, or the beginning of a key. It keeps its rights, and takes up the new\n" +
-			"grant by itself, also if the old one has ended. This needs the recovery words and a quorum of the\n" +
+			"grant by itself, also if the old one has ended. This needs the recovery kit and a quorum of the\n" +
 			"members. A revoked device cannot be renewed.",
 		Example: "  holdfast vault device renew web-01 --expires 1y --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {

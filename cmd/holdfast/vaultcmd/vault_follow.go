@@ -39,7 +39,7 @@ type followFlags struct {
 
 func (f *followFlags) define(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.on, "follow-network", false, "make the changes that the closed network's arrivals and departures call for")
-	fl.BoolVar(&f.dryRun, "dry-run", false, "with --follow-network: show the change and make none; needs no recovery words")
+	fl.BoolVar(&f.dryRun, "dry-run", false, "with --follow-network: show the change and make none; needs no recovery kit")
 	fl.StringSliceVar(&f.accept, "accept", nil, "take back --decline for this operator, by name or fingerprint; with --follow-network, also confirm it")
 	fl.StringSliceVar(&f.decline, "decline", nil, "bring this operator in neither now nor later, by name or fingerprint; needs --follow-network unless the vault follows its operators")
 }

@@ -27,11 +27,11 @@ func vaultJoin(a *cli.App) *cobra.Command {
 	var f joinFlags
 	c := &cobra.Command{
 		Use: "join [VAULT] --request FILE | --invite FILE | --phrase-file FILE", Short: "make this machine a device of a vault", Args: cli.Between(0, 1),
-		Long: "Without the recovery words, joining takes three steps: this machine writes a request\n" +
+		Long: "Without the recovery kit, joining takes three steps: this machine writes a request\n" +
 			"(--request), the owner answers with an invitation (holdfast vault device add), and this machine\n" +
 			"accepts it (--invite). Neither file is secret. The invitation must come from the owner: give\n" +
 			"VAULT to verify that.\n\n" +
-			"With the recovery words (--phrase-file), this machine is enrolled in one step, which needs a\n" +
+			"With the recovery kit (--phrase-file), this machine is enrolled in one step, which needs a\n" +
 			"quorum of the members. VAULT is the vault's ID; it is optional with a kit or an invitation.",
 		Example: "  holdfast vault join --request web-01.txt --name shop\n  holdfast vault join VAULT --invite web-01.txt.invite\n  holdfast vault join --phrase-file kit.txt --rights append",
 		RunE: func(c *cobra.Command, args []string) error {

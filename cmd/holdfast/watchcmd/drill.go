@@ -129,7 +129,7 @@ func drillPlan(c *cobra.Command, f *drillFlags, interval string) (drill.Plan, er
 	case f.sample < 1 || f.sample > drill.MaxSample:
 		return drill.Plan{}, exit.Usagef("--sample must be from 1 to %d; --all restores every file", drill.MaxSample)
 	case f.command != "" && f.scratch == "":
-		return drill.Plan{}, exit.Usagef("--exec needs --scratch DIR: a folder with room for the restored files")
+		return drill.Plan{}, exit.Usagef("--exec needs --scratch DIR: a folder with enough free space for the restored files")
 	case f.limit <= 0 || f.command == "" && c.Flags().Changed("exec-timeout"):
 		return drill.Plan{}, exit.Usagef("--exec-timeout needs --exec, and a time above 0 such as 30m")
 	case c.Flags().Changed(interval) && (f.every < time.Hour || f.every > longestDrillInterval):

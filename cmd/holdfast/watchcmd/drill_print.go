@@ -159,7 +159,7 @@ func drillError(out drill.Outcome, err error) error {
 	case errors.As(err, &damaged):
 		return exit.WithRemedy(err, exit.Integrity, damagedDatabaseHint(damaged))
 	case errors.Is(err, snapshot.ErrFull):
-		return exit.WithHint(err, exit.Full, "choose a --scratch folder with more room, and run the drill again")
+		return exit.WithHint(err, exit.Full, "choose a --scratch folder with more free space, and run the drill again")
 	case out.Result == ledger.DrillScratch:
 		return exit.WithHint(err, exit.Failed, "choose a --scratch folder that this user can write, and run the drill again")
 	case errors.Is(err, errExecTimeout):

@@ -75,7 +75,7 @@ func listLosses(ctx context.Context, a *cli.App) error {
 	}
 	for _, lessons := range []map[string]loss.Lessons{book.Lessons, own.Lessons} {
 		for _, name := range slices.Sorted(maps.Keys(lessons)) {
-			a.Say("data up to %s old goes routinely in %s, where you have accepted a loss", days(lessons[name].Longest()), bucketWords(name))
+			a.Say("data up to %s old may be deleted without an alarm in %s, where you have accepted a loss", days(lessons[name].Longest()), bucketWords(name))
 		}
 	}
 	return err

@@ -66,7 +66,7 @@ func lossAcceptCommand(a *cli.App) *cobra.Command {
 
 func lossWatchCommand(a *cli.App) *cobra.Command {
 	return (&decision{}).command(a, cobra.Command{
-		Use: "watch [SNAP]", Short: "raise alarms again where accept has made losses routine",
+		Use: "watch [SNAP]", Short: "raise alarms again where accept has marked losses as normal",
 		Example: "  holdfast loss watch --bucket scratch",
 	})
 }

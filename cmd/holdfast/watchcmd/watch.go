@@ -284,7 +284,7 @@ func (w *watcher) withAdvice(n news.News, text remedy.Remedy) string {
 	}
 	isOwnersRequest := isOpen && n.Kind == news.NewsRequest && n.Case.Request.By == n.Charter.Owner
 	if n.Kind == news.NewsEnrolled || isOwnersRequest {
-		text = text.Then("; that took the recovery words, so if the owner did not do it, they are stolen, and the way out is: %v", health.HintMove())
+		text = text.Then("; that took the recovery kit, so if the owner did not do it, the kit is stolen, and the way out is: %v", health.HintMove())
 	}
 	if n.Kind == news.NewsBacklog {
 		text = text.Then("; list the requests: %v", remedy.Command{"guardian", "requests"}.With(w.where...))

@@ -38,7 +38,7 @@ type noRoomError struct{ free, reserve int64 }
 
 func (e noRoomError) Error() string {
 	const mib = 1 << 20
-	return fmt.Sprintf("no room for temporary files: the disk has %.1f MiB free, and %.1f MiB must stay free for other programs",
+	return fmt.Sprintf("no space for temporary files: the disk has %.1f MiB free, and %.1f MiB must stay free for other programs",
 		float64(e.free)/mib, float64(e.reserve)/mib)
 }
 

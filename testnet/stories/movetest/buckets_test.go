@@ -19,7 +19,7 @@ func TestBucketsThatDoNotFitStayOnlyIfAccepted(t *testing.T) {
 		s.expect(s.owner, 15, words(move+" --switch-anyway"), "state of the buckets  held until", "the whole bucket photos", "only before the switch", "!"+eviction)
 		s.wantObject("present", present)
 
-		s.expect(s.owner, 0, words(move+" --leave-history"), "the buckets, which had no room", keepOld, "!"+eviction)
+		s.expect(s.owner, 0, words(move+" --leave-history"), "the buckets, which did not fit", keepOld, "!"+eviction)
 		s.expect(s.owner, 0, words("status --vault shop-old"), keepOld, "!"+eviction)
 		s.wantObject("present", present, "--vault", "shop-old")
 		s.wantObject("past", past, "--vault", "shop-old", "--at", s.heldAt)

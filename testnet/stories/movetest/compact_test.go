@@ -34,7 +34,7 @@ func TestCompactNamesTheKeptRoomWhereThatHelps(t *testing.T) {
 	play(t, 1, "70MB", func(s *story) {
 		orders, apply := s.deleteFilm()
 		s.shrink(13_200_000, s.shops...)
-		s.expect(s.owner, 15, apply, "keep their last room for others", "node allow")
+		s.expect(s.owner, 15, apply, "keep their last free space for others", "node allow")
 		s.allow()
 		s.expect(s.owner, 14, apply, "repack  1 segment", "deletion requested")
 		s.wantLatest(s.owner, orders)

@@ -68,7 +68,7 @@ func table() []row {
 		HeldLists:        {"held-lists", mib, "the next backup of over 100 paths may not notice an unmounted disk"},
 		Mounts:           {"mounts", mib, "the next backup may not notice an unmounted disk whose mount point is gone too"},
 		Censuses:         {"censuses", 32 * mib, "the next backup may not notice an unmounted disk; on a device that may not read, it does not notice a sudden loss, and forgets an open one"},
-		Restored:         {"restored", mib, "accepting a loss after its restore makes such losses routine, until a backup finds the files again"},
+		Restored:         {"restored", mib, "accepting a loss after its restore marks such losses as normal, until a backup finds the files again"},
 		Vetoed:           {"vetoed", 64 * mib, "a keep policy asks again for snapshots whose veto or undo the members no longer show"},
 		RevokedElsewhere: {"revoked-elsewhere", 16 * mib, "a keep policy trusts copies from devices that another vault has revoked"},
 		Retired:          {"retired", 256 * mib, "backups may keep segments that `compact` or `rewrite` was to free"},
