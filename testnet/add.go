@@ -112,7 +112,7 @@ func (n *Network) operatorKey(name string) error {
 // unusedPort is one that no node of this network has, those that are down included.
 func (n *Network) unusedPort() (int, error) {
 	nodes := n.nodes()
-	ports, err := n.freePorts(len(nodes) + 1)
+	ports, err := n.FreePorts(len(nodes) + 1)
 	if err != nil {
 		return 0, err
 	}

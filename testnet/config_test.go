@@ -64,7 +64,7 @@ func TestFreePorts(t *testing.T) {
 	var n, other Network
 	defer n.releasePorts()
 	defer other.releasePorts()
-	ports, err := n.freePorts(50)
+	ports, err := n.FreePorts(50)
 	must(t, err)
 	if other.reserve(ports[0]) {
 		t.Error("two networks have the same port")

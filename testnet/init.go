@@ -26,7 +26,7 @@ func (n *Network) initNodes(c Config) error {
 			return err
 		}
 	}
-	ports, err := n.freePorts(c.Nodes + len(c.Apart))
+	ports, err := n.FreePorts(c.Nodes + len(c.Apart))
 	if err != nil {
 		return err
 	}

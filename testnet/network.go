@@ -30,7 +30,7 @@ type Network struct {
 	desc    description // Add makes it longer
 	outside *Outside    // nil if nobody has asked for it
 
-	reserved []net.PacketConn // see freePorts
+	reserved []net.PacketConn // see FreePorts
 }
 
 // description is what network.json holds, so that another process can take over.

@@ -16,10 +16,10 @@ const (
 
 var errNoPort = errors.New("no free port")
 
-// freePorts reserves unused TCP ports of 127.0.0.1 until Down or the end of the process. The UDP port
+// FreePorts reserves unused TCP ports of 127.0.0.1 until Down or the end of the process. The UDP port
 // of the same number stands for the reservation, so that no other test network takes the port of a
 // node that has not started yet or is down for a while.
-func (n *Network) freePorts(count int) ([]int, error) {
+func (n *Network) FreePorts(count int) ([]int, error) {
 	var ports []int
 	start := rand.IntN(lastPort - firstPort)
 	for i := range lastPort - firstPort {

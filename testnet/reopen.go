@@ -31,7 +31,7 @@ func Reopen(ctx context.Context, c Config) (*Network, error) {
 
 // movePorts gives every node a free port, and tells all nodes.
 func (n *Network) movePorts() error {
-	ports, err := n.freePorts(len(n.desc.Nodes))
+	ports, err := n.FreePorts(len(n.desc.Nodes))
 	if err != nil {
 		return err
 	}

@@ -89,16 +89,18 @@ func (f *featureRound) backups(dir string, flags ...string) []job {
 	return []job{f.own.runs(args...), f.restic.runs(args...), f.kopia.runs("snapshot", "create", dir)}
 }
 
-// lastTwo names the two newest snapshots of a folder.
-type lastTwo struct{ before, newest string }
+// history names the oldest snapshot of a folder, and the two newest.
+type history struct{ first, before, newest string }
 
-func lastTwoOf(names []string) lastTwo {
-	padded := slices.Concat([]string{"", ""}, names)
-	return lastTwo{before: padded[len(padded)-2], newest: padded[len(padded)-1]}
+func historyOf(names []string) history {
+	if len(names) == 0 {
+		return history{}
+	}
+	return history{first: names[0], before: names[max(0, len(names)-2)], newest: names[len(names)-1]}
 }
 
 // snapshots reads the list of holdfast or of restic, whose rows begin with an ID.
-func (t *tool) snapshots(dir string) lastTwo {
+func (t *tool) snapshots(dir string) history {
 	var names []string
 	for row := range strings.Lines(string(t.output("snapshots", "--path", dir))) {
 		id, _, _ := strings.Cut(row, " ")
@@ -106,11 +108,11 @@ func (t *tool) snapshots(dir string) lastTwo {
 			names = append(names, id)
 		}
 	}
-	return lastTwoOf(names)
+	return historyOf(names)
 }
 
 // kopiaRoots returns the names under which kopia's commands take the snapshots of a folder.
-func (f *featureRound) kopiaRoots(dir string) lastTwo {
+func (f *featureRound) kopiaRoots(dir string) history {
 	var snapshots []struct {
 		Root struct {
 			Name string `json:"obj"`
@@ -124,7 +126,7 @@ func (f *featureRound) kopiaRoots(dir string) lastTwo {
 	for _, s := range snapshots {
 		names = append(names, s.Root.Name)
 	}
-	return lastTwoOf(names)
+	return historyOf(names)
 }
 
 // kit returns the path of the vault's recovery kit.

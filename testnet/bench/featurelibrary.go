@@ -16,34 +16,39 @@ const (
 	libraryCallers = 16
 )
 
-// libraryRows times the Go package, which runs in the benchmark's own process. It has no peer.
-func (f *featureRound) libraryRows() {
-	f.withStores(func() {
-		var v *holdfast.Vault
-		f.do(func() (err error) {
-			v, err = holdfast.Open(f.ctx, vaultName, &holdfast.Options{Home: f.machine.home(), Cache: f.machine.cache()})
-			return err
-		})
-		if f.err != nil {
-			return
-		}
-		defer v.Close()
-		ids := make([]holdfast.ID, 2*libraryCalls)
-		content := func(i int) []byte { return fmt.Appendf(nil, "object %d", i) }
-		put := func(i int) (err error) {
-			ids[i], _, err = v.Put(f.ctx, bytes.NewReader(content(i)))
+// withLibrary does rows with the Go package, which runs in the benchmark's own process.
+func (f *featureRound) withLibrary(rows func(*holdfast.Vault)) {
+	f.do(func() error {
+		v, err := holdfast.Open(f.ctx, vaultName, &holdfast.Options{Home: f.machine.home(), Cache: f.machine.cache()})
+		if err != nil {
 			return err
 		}
-		get := func(i int) error { return f.expectObject(v, ids[i], content(i)) }
-		f.row("Go: 100 small Puts", f.calls(1, put))
-		f.row("Go: 100 small Puts from 16 callers", f.calls(libraryCallers, func(i int) error { return put(libraryCalls + i) }))
-		f.row("Go: 100 small Gets", f.calls(1, get))
+		rows(v)
+		return errors.Join(f.err, v.Close())
 	})
+}
+
+// libraryRows times the Go package. It has no peer.
+func (f *featureRound) libraryRows() {
+	f.withStores(func() { f.withLibrary(f.objectRows) })
+}
+
+func (f *featureRound) objectRows(v *holdfast.Vault) {
+	ids := make([]holdfast.ID, 2*libraryCalls)
+	content := func(i int) []byte { return fmt.Appendf(nil, "object %d", i) }
+	put := func(i int) (err error) {
+		ids[i], _, err = v.Put(f.ctx, bytes.NewReader(content(i)))
+		return err
+	}
+	get := func(i int) error { return f.expectObject(v, ids[i], content(i)) }
+	f.row("Go: 100 small Puts", f.calls(1, put))
+	f.row("Go: 100 small Puts from 16 callers", f.calls(libraryCallers, func(i int) error { return put(libraryCalls + i) }))
+	f.row("Go: 100 small Gets", f.calls(1, get))
 }
 
 // calls returns the job of so many callers that share the calls.
 func (f *featureRound) calls(callers int, call func(i int) error) job {
-	j := timed(Holdfast, f.own.nodes, func() error {
+	return f.inProcess(func() error {
 		var group errgroup.Group
 		group.SetLimit(callers)
 		for i := range libraryCalls {
@@ -51,6 +56,11 @@ func (f *featureRound) calls(callers int, call func(i int) error) job {
 		}
 		return group.Wait()
 	})
+}
+
+// inProcess returns the job of calls of the Go package.
+func (f *featureRound) inProcess(work func() error) job {
+	j := timed(Holdfast, f.own.nodes, work)
 	run := j.run
 	j.run = func() (cost, error) {
 		before := ownCPU()

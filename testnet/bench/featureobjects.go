@@ -24,47 +24,58 @@ const (
 // objects is the number of small objects in a bucket or in a CAR file.
 func (f *featureRound) objects() int { return max(1, f.Files/8) }
 
-// s3Pair is the gateway and, if it is installed, MinIO on one drive.
-type s3Pair struct {
-	*featureRound
-	gateway gateway
-	minIO   *minIOServer
+// s3Server is a server under the name of its rows.
+type s3Server struct {
+	name string
+	*endpoint
 }
 
-// each returns the same requests for both servers, from one client.
-func (p *s3Pair) each(count int, request func(c *s3Client, i int) error) []job {
-	at := func(name string, e *endpoint) job {
-		return timed(name, nodes{[]int{e.pid}}, func() error {
-			_, err := e.run(p.ctx, load{clients: 1, requests: count, do: request})
+// s3Servers get the same requests.
+type s3Servers struct {
+	*featureRound
+	all []s3Server
+}
+
+// each returns the same requests for all servers, from one client.
+func (p *s3Servers) each(count int, request func(c *s3Client, i int) error) []job {
+	return p.under(load{clients: 1, requests: count, do: request})
+}
+
+func (p *s3Servers) under(l load) (jobs []job) {
+	for _, server := range p.all {
+		jobs = append(jobs, timed(server.name, server.nodes.with(server.pid), func() error {
+			_, err := server.run(p.ctx, l)
 			return err
-		})
-	}
-	jobs := []job{at(Holdfast, &p.gateway.endpoint)}
-	if p.minIO != nil {
-		jobs = append(jobs, at("minio", &p.minIO.endpoint))
+		}))
 	}
 	return jobs
 }
 
-// s3Rows times the requests of one S3 client.
+// s3Rows times a gateway with a store of its own, beside MinIO on one drive.
 func (f *featureRound) s3Rows() {
-	p := &s3Pair{featureRound: f, gateway: f.machine.gateway()}
-	defer p.gateway.stop() // it still runs only after an error
-	starts := []job{timed(Holdfast, nodes{}, func() error { return p.gateway.start(f.ctx) })}
+	own := f.machine.gateway()
+	defer own.stop() // it still runs only after an error
+	p := &s3Servers{featureRound: f, all: []s3Server{{Holdfast, &own.endpoint}}}
+	starts := []job{timed(Holdfast, nodes{}, func() error { return own.start(f.ctx) })}
 	if f.findPeer("minio") != "" {
-		p.minIO = &minIOServer{minIO: minIO{drives: 1}, dir: f.path("minio"), endpoint: endpoint{id: "bench", secret: rand.Text()}}
-		defer p.minIO.stop()
-		starts = append(starts, timed("minio", nodes{}, func() error { return p.minIO.start(f.ctx) }))
+		peer := &minIOServer{minIO: minIO{drives: 1}, dir: f.path("minio"), endpoint: endpoint{id: "bench", secret: rand.Text()}}
+		defer peer.stop()
+		p.all = append(p.all, s3Server{"minio", &peer.endpoint})
+		starts = append(starts, timed("minio", nodes{}, func() error { return peer.start(f.ctx) }))
 	}
 	f.row("S3: first start", starts...)
-	f.prepare(p.each(1, func(c *s3Client, _ int) error { return c.Put("/bench", nil) })...)
-	p.smallRows()
-	p.largeRows()
-	f.row("S3: DeleteObjects", p.each(1, func(c *s3Client, _ int) error { return deleteNotes(c, f.objects()) })...)
-	f.do(p.gateway.stop)
+	p.requestRows()
+	f.do(own.stop)
 }
 
-func (p *s3Pair) smallRows() {
+func (p *s3Servers) requestRows() {
+	p.prepare(p.each(1, func(c *s3Client, _ int) error { return c.Put("/bench", nil) })...)
+	p.smallRows()
+	p.largeRows()
+	p.row("S3: DeleteObjects", p.each(1, func(c *s3Client, _ int) error { return deleteNotes(c, p.objects()) })...)
+}
+
+func (p *s3Servers) smallRows() {
 	count, n := p.objects(), p.writeNotes("none", 0)
 	texts := make([][]byte, count)
 	for i := range texts {
@@ -85,9 +96,12 @@ func (p *s3Pair) smallRows() {
 		return c.Put(copyOf(i), nil)
 	})...)
 	p.row("S3: DELETEs", p.each(few, func(c *s3Client, i int) error { return c.Do(http.MethodDelete, copyOf(i), nil, 0, io.Discard) })...)
+	p.row("S3: small PUTs from 16 clients", p.under(load{clients: s3Clients, requests: count, do: func(c *s3Client, i int) error {
+		return c.Put(fmt.Sprintf("/bench/crowd/%d", i), texts[i])
+	}})...)
 }
 
-func (p *s3Pair) largeRows() {
+func (p *s3Servers) largeRows() {
 	const large = "/bench/large"
 	content := make([]byte, p.largeSize())
 	_, _ = source(p.Seed, large).Read(content) // never fails

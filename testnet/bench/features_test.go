@@ -15,7 +15,7 @@ import (
 func TestFeatures(t *testing.T) {
 	effort.Slow(t)
 	c := tiny(t)
-	c.Parts, c.Snapshots = []Part{Features, Aged}, 5
+	c.Parts, c.Snapshots = []Part{Features, Aged, Year, Cluster}, 5
 	report, err := Run(t.Context(), c)
 	must(t, err)
 	var ops []string
@@ -28,6 +28,7 @@ func TestFeatures(t *testing.T) {
 	lastOfEachPart := []string{
 		"check of a tiny vault", "compact --now", "dump of one of its files", "recovery of large files from that copy",
 		"S3: DeleteObjects", "Go: 100 small Gets", "page: search, aged", "compact --now, aged",
+		"Go: a night in which a folder drops out, 365 nights", "restore of the tree, 4 nodes", "S3: DeleteObjects, 4 nodes",
 	}
 	for _, op := range lastOfEachPart {
 		if !slices.Contains(ops, op) {

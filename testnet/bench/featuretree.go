@@ -35,30 +35,33 @@ func (f *featureRound) treeRows() {
 func (f *featureRound) agedRows() {
 	f.suffix = ", aged"
 	f.withStores(func() {
-		n := f.nights(f.Many, f.Snapshots, f.Many/1000)
+		n := f.nights(max(4*filesPerFolder, f.Many), f.Snapshots, f.Many/1000)
 		f.searchRows(n)
+		f.guardRows(n)
 		f.row("check", f.checks()...)
 		f.copyRows()
 		f.deletionRows(n)
 	})
 }
 
-// nights backs up a new tree so many times. Before each later backup, its first note and some others change.
+// change writes the first note anew, and so many others.
+func (f *featureRound) change(n notes, others int) {
+	f.write(n.path(0), n.text())
+	for range others {
+		f.write(n.path(n.random.IntN(n.count)), n.text())
+	}
+}
+
+// nights backs up a new tree so many times, with some changes before each later backup.
 func (f *featureRound) nights(files, nights, changes int) notes {
 	f.Progress(fmt.Sprintf("make %d snapshots of %d files", nights, files))
 	n := f.writeNotes("shop", files)
 	f.row("first backup of small files", f.backups(n.dir)...)
-	change := func() {
-		f.write(n.path(0), n.text())
-		for range changes {
-			f.write(n.path(n.random.IntN(files)), n.text())
-		}
-	}
 	for range nights - 2 {
-		change()
+		f.change(n, changes)
 		f.prepare(f.backups(n.dir)...)
 	}
-	change()
+	f.change(n, changes)
 	f.row("a night with a few changes", f.backups(n.dir)...)
 	return n
 }
@@ -139,7 +142,7 @@ func (f *featureRound) deletionRows(n notes) {
 	}
 	const kept = 3
 	keep := strconv.Itoa(kept)
-	unwanted := n.path(n.count - 1)
+	unwanted := n.path(1)
 	maintenance := f.kopia.runs("maintenance", "run", "--full", "--safety", "none")
 	f.row("forget, only the list", f.own.runs("forget", "--vault", vaultName, "--keep-last", keep),
 		f.restic.runs("forget", "--keep-last", keep, "--dry-run"), f.kopia.runs("snapshot", "expire", n.dir))

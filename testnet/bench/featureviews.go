@@ -184,6 +184,8 @@ func (s site) asks(method string, paths ...string) job {
 	})
 }
 
+func (s site) asksForSnapshots() job { return s.asks(http.MethodGet, "vault/"+vaultName+"/snapshots") }
+
 func (s site) ask(method, path string) error {
 	request, err := http.NewRequestWithContext(s.round.ctx, method, s.url+path, nil)
 	if err != nil {
@@ -207,7 +209,7 @@ func (f *featureRound) pageRows(name string, peerFinds job) {
 	f.whileServing(func(s site) {
 		vault := "vault/" + vaultName + "/"
 		f.row("page: overview", s.asks(http.MethodGet, vault))
-		f.row("page: snapshots", s.asks(http.MethodGet, vault+"snapshots"))
+		f.row("page: snapshots", s.asksForSnapshots())
 		f.row("page: search", s.asks(http.MethodGet, vault+"files?q="+name), peerFinds)
 	}, "ui", "--no-open")
 }

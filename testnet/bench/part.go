@@ -59,12 +59,15 @@ const (
 	FeaturesLibrary Part = "features-library" // the Go package
 
 	Aged Part = "aged" // the features that could grow with a vault's past, after many snapshots of many files
+	Year Part = "year" // the guards against losses, after a year of nightly snapshots
+
+	Cluster Part = "cluster" // backups, restores and S3 on node processes, beside Garage
 )
 
 // Parts lists them all.
 func Parts() []Part {
 	parts := []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, Friend, S3}
-	return slices.Concat(parts, s3Parts(), []Part{Store, StoreSmall, StoreNight, StoreS3, StoreStart, Features}, featureParts(), []Part{Aged})
+	return slices.Concat(parts, s3Parts(), []Part{Store, StoreSmall, StoreNight, StoreS3, StoreStart, Features}, featureParts(), []Part{Aged, Year, Cluster})
 }
 
 func featureParts() []Part {
@@ -129,8 +132,8 @@ func (c choice) varying() choice {
 	return choose(slices.DeleteFunc([]Part{S3Puts, S3Ranges, S3Small, S3Large}, func(p Part) bool { return !c.parts[p] }))
 }
 
-// storeBackups reports whether a store needs both sources.
-func (c choice) storeBackups() bool { return c.parts[Store] || c.parts[StoreSmall] }
+// storeBackups reports whether a contender needs both sources.
+func (c choice) storeBackups() bool { return c.parts[Store] || c.parts[StoreSmall] || c.parts[Cluster] }
 
 // network reports whether anything needs one.
 func (c choice) network() bool {

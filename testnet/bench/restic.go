@@ -19,7 +19,8 @@ const resticPassword = "RESTIC_PASSWORD=bench" //nolint:gosec // it guards gener
 // none, with which nothing is measured.
 type restic struct {
 	program, dir string
-	server       string // the URL under which the repositories are instead; may be empty
+	server       string   // the URL under which the repositories are instead; may be empty
+	env          []string // for that server
 	repositories int
 }
 
@@ -95,7 +96,7 @@ func (c *restic) restore(ctx context.Context, r *round, s sample, args ...string
 func (c *restic) cost(ctx context.Context, args ...string) (cost, error) {
 	env := append(os.Environ(), resticPassword, "RESTIC_CACHE_DIR="+filepath.Join(c.dir, "cache"),
 		"RESTIC_REPOSITORY="+cmp.Or(c.server, c.dir+string(filepath.Separator))+fmt.Sprint(c.repositories))
-	return peerCost(ctx, c.program, env, args...)
+	return peerCost(ctx, c.program, append(env, c.env...), args...)
 }
 
 // peerCost runs a command of another program to its end.

@@ -16,7 +16,7 @@ import (
 // contender is a backup program with a store or a repository of its own.
 type contender struct {
 	name   string
-	limit  string // follows the name of each operation
+	suffix string // follows the name of each operation
 	nodes  nodes  // that work for it
 	backup func(ctx context.Context, path string) (cost, error)
 	// restore puts the newest backup of an absolute path at that path below target.
@@ -26,7 +26,7 @@ type contender struct {
 // entrant calls f with a contender that keeps its files in dir, unless the program is not installed.
 type entrant func(ctx context.Context, dir string, f func(contender) error) error
 
-// stores does the chosen parts with a store of one's own. They leave only empty files.
+// stores does the chosen parts whose rows are a StoreRow. They leave only empty files.
 func (b *bench) stores(ctx context.Context, run int) error {
 	steps := map[Part]func(context.Context, string) error{
 		Store: b.storeBackups, StoreSmall: b.storeSmall, StoreNight: b.storeNight, StoreS3: b.storeS3, StoreStart: b.storeStart,
@@ -39,6 +39,8 @@ func (b *bench) stores(ctx context.Context, run int) error {
 		FeaturesCAR:     b.features((*featureRound).carRows),
 		FeaturesLibrary: b.features((*featureRound).libraryRows),
 		Aged:            b.features((*featureRound).agedRows),
+		Year:            b.features((*featureRound).yearRows),
+		Cluster:         b.cluster,
 	}
 	for _, part := range Parts() {
 		if !b.choice.parts[part] || steps[part] == nil {
@@ -73,7 +75,7 @@ func (b *bench) storeSmall(ctx context.Context, dir string) error {
 	m := b.loneMachine(own)
 	m.env = append(m.env, "HOLDFAST_MEMORY=256MiB")
 	err := m.contend(ctx, func(c contender) error {
-		c.limit = ", 256 MiB"
+		c.suffix = ", 256 MiB"
 		return b.contend(ctx, c, filepath.Join(dir, c.name))
 	})
 	return errors.Join(err, removeTree(own))
@@ -102,7 +104,7 @@ func (b *bench) contend(ctx context.Context, c contender, restored string) error
 
 // restoreWith measures a restore, and compares that of holdfast with the source.
 func (b *bench) restoreWith(ctx context.Context, c contender, op, path, target string) error {
-	if b.storeTable.isFarBehind(op, c.name) {
+	if b.storeTable.isFarBehind(op+c.suffix, c.name) {
 		return nil
 	}
 	if err := b.untilFlushed(op, c, func() (cost, error) { return c.restore(ctx, path, target) }); err != nil {
@@ -128,7 +130,7 @@ func (b *bench) untilFlushed(op string, c contender, run func() (cost, error)) e
 	ended := time.Now()
 	settle()
 	took.seconds += time.Since(ended).Seconds()
-	b.keepStore(op+c.limit, c.name, sample{client: took, nodesCPU: c.nodes.cpu() - before, nodesPeak: c.nodes.peak()})
+	b.keepStore(op+c.suffix, c.name, sample{client: took, nodesCPU: c.nodes.cpu() - before, nodesPeak: c.nodes.peak()})
 	return nil
 }
 

@@ -23,8 +23,9 @@ func (b *bench) loneMachine(dir string) loneMachine {
 	return loneMachine{c, filepath.Join(dir, "store")}
 }
 
-func (m loneMachine) cost(ctx context.Context, args ...string) (cost, error) {
-	r, err := m.run(ctx, args...)
+// cost runs a command that must reach all nodes.
+func (c client) cost(ctx context.Context, args ...string) (cost, error) {
+	r, err := c.run(ctx, args...)
 	if err == nil && r.below {
 		err = fmt.Errorf("run %s: not all seats have stored their shards", args[0])
 	}
@@ -96,15 +97,17 @@ func (m loneMachine) contend(ctx context.Context, f func(contender) error) error
 	if _, err := m.setUp(ctx); err != nil {
 		return err
 	}
-	return m.serve(ctx, func(n nodes) error {
-		return f(contender{
-			name: Holdfast, nodes: n,
-			backup: func(ctx context.Context, path string) (cost, error) { return m.cost(ctx, "backup", path) },
-			restore: func(ctx context.Context, _, target string) (cost, error) {
-				return m.cost(ctx, "restore", "latest", "--target", target, "--overwrite", "if-changed") // see restoreOverChanged
-			},
-		})
-	})
+	return m.serve(ctx, func(n nodes) error { return f(m.contender(n)) })
+}
+
+func (c client) contender(n nodes) contender {
+	return contender{
+		name: Holdfast, nodes: n,
+		backup: func(ctx context.Context, path string) (cost, error) { return c.cost(ctx, "backup", path) },
+		restore: func(ctx context.Context, _, target string) (cost, error) {
+			return c.cost(ctx, "restore", "latest", "--target", target, "--overwrite", "if-changed") // see restoreOverChanged
+		},
+	}
 }
 
 // gateway returns one that makes the store if there is none, and runs the nodes inside itself.

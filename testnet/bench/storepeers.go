@@ -26,13 +26,17 @@ func (b *bench) withRestic(ctx context.Context, dir string, f func(contender) er
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
-	return f(contender{
-		name:   "restic",
-		backup: func(ctx context.Context, path string) (cost, error) { return r.cost(ctx, "backup", path) },
+	return f(r.contender("restic", nodes{}))
+}
+
+func (c *restic) contender(name string, servers nodes) contender {
+	return contender{
+		name: name, nodes: servers,
+		backup: func(ctx context.Context, path string) (cost, error) { return c.cost(ctx, "backup", path) },
 		restore: func(ctx context.Context, _, target string) (cost, error) {
-			return r.cost(ctx, "restore", "latest", "--target", target)
+			return c.cost(ctx, "restore", "latest", "--target", target)
 		},
-	})
+	}
 }
 
 // kopiaEnv keeps all of kopia's files in dir, and lets it contact no other machine.

@@ -65,7 +65,10 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"files again and again without a change, beside kopia.\n\n" +
 	"The part features times every feature once in such a store, beside restic, kopia, MinIO and\n" +
 	"Kubo. It uses --files small files, and large ones of a quarter of --size. The part aged repeats\n" +
-	"what could grow with a vault's past, after --snapshots backups of --many files.\n\n" +
+	"what could grow with a vault's past, after --snapshots backups of --many files. The part year\n" +
+	"times the guards against losses after 365 nights, or fewer with fewer --snapshots.\n\n" +
+	"The part cluster gives backups, restores and S3 requests to --nodes nodes. If garage and restic\n" +
+	"are installed, as many nodes of Garage do the same, with enough copies to survive as many losses.\n\n" +
 	"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."
@@ -110,7 +113,7 @@ func benchCommand(a *cli.App) *cobra.Command {
 	cli.SizeFlag(f, &size, "size", benchSize, "size of the incompressible file")
 	f.IntVar(&config.Files, "files", benchFiles, "number of files in the tree")
 	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the parts 'many', 'store-night' and 'aged'")
-	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots in the parts 'many' and 'aged'")
+	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots in the parts 'many' and 'aged'; 'year' has 3.65 times as many")
 	cli.SizeFlag(f, &lineSize, "line-size", benchLineSize, "size of the file that is backed up over the emulated line")
 	f.IntVar(&config.Grown, "grown", benchGrown, "number of backups over which the tree of the part 'grown' grows")
 	cli.SpanFlag(c.Flags(), &config.RoundTrip, "round-trip", benchRoundTrip, "round trip of the nearer emulated line; the other has twice as much")

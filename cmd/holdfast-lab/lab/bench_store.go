@@ -38,8 +38,8 @@ func writeStore(out io.Writer, rows []bench.StoreRow) {
 	if len(rows) == 0 {
 		return
 	}
-	fmt.Fprint(out, "\nA store on one disk. Backups and restores count until they are flushed. CPU seconds and peak\n"+
-		"memory are those of the client, and then of the nodes.\n\n")
+	fmt.Fprint(out, "\nA store on one disk, unless a row names its nodes. Backups and restores count until they are\n"+
+		"flushed. CPU seconds and peak memory are those of the client, and then of the nodes.\n\n")
 	w := columns(out)
 	fmt.Fprintf(w, "what\t\truns\tseconds\tmin..max\t%6s\t%6s\t%5s\tnodes\tthe store takes\n", "CPU", "nodes", "MB")
 	var own bench.StoreRow
