@@ -257,6 +257,23 @@ func TestSavedJournalIsNotSetAside(t *testing.T) {
 	}
 }
 
+// git gc has packed the objects, and the pack is left out.
+func TestSetKeepsObjectsOfGit(t *testing.T) {
+	loose := "objects/ab/" + strings.Repeat("c", 38)
+	oldPack := "objects/pack/pack-" + strings.Repeat("d", 40) + ".pack"
+	monday := map[string]string{"HEAD": "main", "refs/tag": "1", "refs/old": "1", loose: "1", oldPack: "1"}
+	tuesday := map[string]string{"HEAD": "main", "refs/tag": "2", "objects/info/packs": "2"}
+	m, root, dir, o := twoNights(t, monday, tuesday)
+	sum := restore(t, m, root, dir, o)
+	got, _ := fileStates(t, o.Target)
+	if got[loose] != "1" || got[oldPack] != "1" {
+		t.Errorf("objects are gone: the mirror has %v", got)
+	}
+	if got["refs/tag"] != "2" || got["refs/old"] != "" || sum.KeptSet {
+		t.Errorf("the references are not updated: the mirror has %v; kept %v", got, sum.KeptPaths)
+	}
+}
+
 func TestSetLosesOnlyWhatDeleteWould(t *testing.T) {
 	monday := map[string]string{"HEAD": "main", "objects/pack": "1", "refs/tag": "1", "refs/old/branch": "1"}
 	tuesday := map[string]string{"HEAD": "main", "objects/pack": "2", "refs/tag": "1"}

@@ -35,21 +35,25 @@ func (d *place) surveySurplus(ctx context.Context) {
 // goesFromSet reports whether something that Delete would remove from a set may go without it.
 func (r *restoring) goesFromSet(ctx context.Context, x extra, info fs.FileInfo) bool {
 	item := existingItem{in: x.in, name: x.name, path: r.base + x.rel, info: info, visited: x.set.visited, inSet: true}
+	if gitObject().MatchString(strings.TrimPrefix(item.path, x.set.path)) {
+		return false
+	}
 	isSaved := isIncomplete(info) || r.isEarlier(ctx, item)
 	if isSaved && x.set.mayRemove {
 		x.set.changes = true
 		return true
 	}
 	hasContent := info.Mode().IsRegular() || info.Mode()&fs.ModeSymlink != 0 // an empty folder or a socket belongs to no state
-	if hasContent && !gitObject().MatchString(strings.TrimPrefix(item.path, x.set.path)) {
+	if hasContent {
 		x.set.noteOther(x.rel)
 	}
 	return false
 }
 
 // gitObject matches the files that git names by their hash. They change no state of a repository until a reference names them.
+// The pack that has taken their place may have been left out of the backup or the restore.
 //
-// SPEC: An object of git that no snapshot has stays, and holds nothing back.
+// SPEC: An object of git that the snapshot lacks stays, and holds nothing back.
 var gitObject = lazy.Regexp(`^/objects/([0-9a-f]{2}/[0-9a-f]{38,62}|pack/pack-[0-9a-f]{40,64}\.[a-z]+)$`)
 
 func (s *restoredSet) noteOther(rel string) {
