@@ -9,6 +9,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/snapshot"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/replica/history"
@@ -65,6 +66,7 @@ func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Coun
 	}
 	cfg.Kept, cfg.Related = fet.keptCopies(), fet.metasOf(named, wanted)
 	cfg.Spool, cfg.Prefers = fet.newSpool(), fet.inSet(set)
+	cfg.Nearby = fet.Copy == nil && holders.IsOneStore(fet.Charter())
 	r := object.NewReader(cfg)
 	if len(wanted) > 0 {
 		again.want = fet.newWantedParts(ctx, Parts{Fetcher: fet, To: fet.Index, Reader: r, Entries: wanted})

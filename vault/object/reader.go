@@ -57,6 +57,8 @@ type ReaderConfig struct {
 	// CacheSegments is for how many full segments there is room in memory, besides the short
 	// ones; 0 is 4, or fewer where memory is tight. The same room takes more segments that are not full.
 	CacheSegments int
+	// Nearby says that all holders are on this machine. No round trip is to be covered, so the cache is smaller.
+	Nearby bool
 	// Hedge is the least time that a holder gets before another one is asked for the
 	// same bytes; three times what answers of that length usually take, if that is
 	// more. 0 is 50 milliseconds for ranges and four times as long for whole rows.
@@ -147,7 +149,7 @@ func NewReader(cfg ReaderConfig) *Reader {
 	if cfg.Counters == nil {
 		cfg.Counters = &Counters{}
 	}
-	sizes := sizesOfReader()
+	sizes := sizesOfReader(cfg.Nearby)
 	if cfg.CacheSegments <= 0 {
 		cfg.CacheSegments = sizes.segments
 	}

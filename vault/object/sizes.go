@@ -42,9 +42,13 @@ type readerSizes struct {
 	chunks   int
 }
 
-func sizesOfReader() readerSizes {
+func sizesOfReader(isNearby bool) readerSizes {
+	most := defaultCache
+	if isNearby {
+		most = 2 // one is read, and one is fetched
+	}
 	return readerSizes{
-		segments: memory.Pick(1, 2, defaultCache),
+		segments: memory.Pick(1, 2, most),
 		short:    memory.Pick[int64](4<<20, 8<<20, shortRoom),
 		chunks:   max(memory.Pick(4, 6, plainBuffers), memory.Pick(1, 1, 2)*memory.Cores()),
 	}

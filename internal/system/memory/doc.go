@@ -18,7 +18,7 @@
 //   - Many unchanged files: 16 bytes for each chunk of the lane, up to 32 MiB, and a place for each of their segments.
 //     The index answers for the rest.
 //   - Reader: 128 MiB of long segments and 24 MiB of those up to 1 MiB, at most half of each fetched ahead, and 8
-//     chunks.
+//     chunks. From a store of one's own, a snapshot is read with 64 MiB of long segments.
 //   - Restore: 4 files at once, and up to 4,096 announced in 128 folders. 32 MiB await write-back. A large file has 8
 //     MiB, and one of them up to 24 MiB. The search in older files takes 12 MiB, a chunk for each file, and 16 bytes
 //     for each chunk.
