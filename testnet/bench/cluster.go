@@ -35,7 +35,7 @@ func (r *round) backupsInCluster(ctx context.Context, c contender) error {
 
 func (r *round) requestsInCluster(ctx context.Context, server s3Server) error {
 	f := &featureRound{bench: r.bench, ctx: ctx, dir: r.dir, suffix: r.clusterSuffix()}
-	servers := &s3Servers{featureRound: f, all: []s3Server{server}}
+	servers := &s3Servers{featureRound: f, all: []s3Server{server}, fewer: 10} // each request crosses the network
 	servers.requestRows()
 	return f.err
 }

@@ -33,8 +33,11 @@ type s3Server struct {
 // s3Servers get the same requests.
 type s3Servers struct {
 	*featureRound
-	all []s3Server
+	all   []s3Server
+	fewer int // by this factor than usual are the requests of one client; 0 is 1
 }
+
+func (p *s3Servers) scaled(requests int) int { return max(1, requests/max(1, p.fewer)) }
 
 // each returns the same requests for all servers, from one client.
 func (p *s3Servers) each(count int, request func(c *s3Client, i int) error) []job {
@@ -72,12 +75,12 @@ func (p *s3Servers) requestRows() {
 	p.prepare(p.each(1, func(c *s3Client, _ int) error { return c.Put("/bench", nil) })...)
 	p.smallRows()
 	p.largeRows()
-	p.row("S3: DeleteObjects", p.each(1, func(c *s3Client, _ int) error { return deleteNotes(c, p.objects()) })...)
+	p.row("S3: DeleteObjects", p.each(1, func(c *s3Client, _ int) error { return deleteNotes(c, p.scaled(p.objects())) })...)
 }
 
 func (p *s3Servers) smallRows() {
-	count, n := p.objects(), p.writeNotes("none", 0)
-	texts := make([][]byte, count)
+	count, n := p.scaled(p.objects()), p.writeNotes("none", 0)
+	texts := make([][]byte, p.objects())
 	for i := range texts {
 		texts[i] = n.text()
 	}
@@ -87,7 +90,7 @@ func (p *s3Servers) smallRows() {
 	p.row("S3: small GETs", p.each(count, func(c *s3Client, i int) error { return c.expect(key(i), texts[i]) })...)
 	p.row("S3: HEADs", p.each(count, func(c *s3Client, i int) error { return c.Do(http.MethodHead, key(i), nil, 0, io.Discard) })...)
 	p.row("S3: lists of all objects", p.each(5, func(c *s3Client, _ int) error { return listAll(c, url.Values{}) })...)
-	p.row("S3: lists of folders", p.each(200, func(c *s3Client, _ int) error {
+	p.row("S3: lists of folders", p.each(p.scaled(200), func(c *s3Client, _ int) error {
 		return listAll(c, url.Values{"prefix": {"part-0/"}, "delimiter": {"/"}})
 	})...)
 	few := max(1, count/4)
@@ -96,7 +99,7 @@ func (p *s3Servers) smallRows() {
 		return c.Put(copyOf(i), nil)
 	})...)
 	p.row("S3: DELETEs", p.each(few, func(c *s3Client, i int) error { return c.Do(http.MethodDelete, copyOf(i), nil, 0, io.Discard) })...)
-	p.row("S3: small PUTs from 16 clients", p.under(load{clients: s3Clients, requests: count, do: func(c *s3Client, i int) error {
+	p.row("S3: small PUTs from 16 clients", p.under(load{clients: s3Clients, requests: len(texts), do: func(c *s3Client, i int) error {
 		return c.Put(fmt.Sprintf("/bench/crowd/%d", i), texts[i])
 	}})...)
 }
@@ -114,7 +117,7 @@ func (p *s3Servers) largeRows() {
 	})...)
 	const span = 16 << 10
 	random := mathrand.New(source(p.Seed, "ranges"))
-	starts := make([]int, 500)
+	starts := make([]int, p.scaled(500))
 	for i := range starts {
 		starts[i] = random.IntN(len(content) - span)
 	}
