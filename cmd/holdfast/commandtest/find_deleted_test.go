@@ -21,8 +21,9 @@ func TestAFileAndAFolderOfOneNameBothComeBack(t *testing.T) {
 	s.Backup("till", "name/inner", []byte("in a folder"))
 	s.Must(os.RemoveAll(s.Path("till", "name")))
 	s.Run(exit.Unread.Code, "backup", "--host", "till", s.Path("till")) // the source is emptied
-	out, _ := s.Run(0, "find", "--deleted", "--target", s.Path("back"))
+	out, errs := s.Run(0, "find", "--deleted", "--target", s.Path("back"))
 	s.Has(out, "restored 2 of 2 deleted files")
+	s.Has(errs, "if its disk is not mounted")
 }
 
 func TestDeletedFilesComeBackInTheirLastVersions(t *testing.T) {

@@ -59,6 +59,7 @@ func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
 	q.Buffered(func() { q.printGone(gone, f.style) })
 	q.warnOfFlawed(ctx, gone)
 	q.warnOfUnread(all)
+	q.warnOfMissingDisk(gone)
 	q.Record(findSummaryMessage{Hits: len(gone), Snapshots: len(all), Complete: q.isComplete()})
 	switch {
 	case len(gone) == 0:
@@ -127,6 +128,16 @@ func (q *inquiry) warnOfUnread(all []catalog.Snapshot) {
 		}
 		path := string(s.Info.Unread[0].Path)
 		q.Warn("the newest backup could not read %s, which may be gone too; for its earlier versions: %v", cli.FileName(path), remedy.Command{"history", path})
+	}
+}
+
+// warnOfMissingDisk says that files may still be on a disk that the backup has not seen.
+func (q *inquiry) warnOfMissingDisk(gone []past.Gone) {
+	for _, g := range gone {
+		if slices.Contains(g.By.FlawKinds(g.Path), catalog.MissingDisk) {
+			q.Warn("%s was in a folder that has become empty; if its disk is not mounted, the files may still be there", cli.FileName(g.Path))
+			return
+		}
 	}
 }
 

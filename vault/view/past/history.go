@@ -148,7 +148,8 @@ func (l *lookups) stateIn(ctx context.Context, r Reader, s catalog.Snapshot, pat
 		if n, err = l.find(ctx, t, path); err != nil {
 			t.fail(ctx, path, err)
 		} else if n == nil {
-			known = witnessOf(&s).showsDeletion(path)
+			w := witnessOf(&s)
+			known = w.showsDeletion(path) && w.showsDeletion(l.behindLink(ctx, t, path))
 			if known && s.Info.MayBeRelative() {
 				known = l.hasSource(ctx, t, path)
 			}

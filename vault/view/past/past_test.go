@@ -201,6 +201,20 @@ func TestHistoryTellsDeletedFromUnseen(t *testing.T) {
 	want(t, "[1:1-6 2:5-5 0:7-7 3:8-8 4:9-9] []", got, b.failed)
 }
 
+func TestHistoryBehindALink(t *testing.T) {
+	for target, versions := range map[string]string{"/outside": "[1] []", "../outside": "[1] []", "empty": "[1 0] []"} {
+		b, r := newBed()
+		b.snap(b.dir("shop", b.dir("link", file("f", "1"))))
+		link := snapshot.Node{Name: []byte("link"), Type: snapshot.Symlink, Target: []byte(target)}
+		b.snap(b.dir("shop", b.dir("empty"), link)).Info.Paths = [][]byte{[]byte("/shop")}
+		var got []int
+		for _, v := range r.History(t.Context(), b.snaps, "/shop/link/f", false) {
+			got = append(got, v.Number)
+		}
+		want(t, versions, got, b.failed)
+	}
+}
+
 func TestStats(t *testing.T) {
 	b, r := newBed()
 	x, y := file("x", "1234"), file("y", "1234")
