@@ -1,92 +1,135 @@
 package snapshot
 
-import (
-	"container/list"
-	"sync"
-)
+import "sync"
 
 // Memo is a map that drops what was not used lately, to stay within its room. It is safe for concurrent use.
 //
 // Values that spare much work have half of the room to themselves. Otherwise the small folders of a tree that does not
 // fit would push out the large ones above them, and each snapshot would be walked whole.
 //
-// It has its own lists, because each importer would compile fifty methods of a generic cache for every K and V.
+// Its entries are linked by numbers. With pointers, the garbage collector would follow several for each of them.
 type Memo[K comparable, V any] struct {
 	Room int // bytes
 
-	mu          sync.Mutex
-	entries     map[K]*list.Element // of a *memoEntry[K, V], in its tier
-	cheap, dear memoTier
-	hasDropped  bool
+	mu         sync.Mutex
+	numbers    map[K]int32
+	blocks     []*[memoBlock]memoEntry[K, V] // entry 0 and entry 1 are the heads of the two tiers
+	made       int32                         // entries in blocks
+	unused     []int32                       // numbers of entries that were dropped
+	bulk       [2]int                        // of each tier
+	hasDropped bool
 }
 
 const (
-	dearFrom = 1024 // nodes that a value spares
-	memoBulk = 160  // what an entry takes besides its value
+	cheapTier = 0
+	dearTier  = 1
+
+	dearFrom  = 1024 // nodes that a value spares
+	memoBulk  = 160  // what an entry takes besides its value
+	memoBlock = 128  // entries that are allocated together
 )
 
-type memoTier struct {
-	order list.List // the entry that was used last is in front
-	bulk  int
+// memoEntry is in the ring of its tier. The entry that was used last follows the head, and the oldest precedes it.
+type memoEntry[K comparable, V any] struct {
+	key        K
+	value      V
+	bulk       int
+	tier       int32
+	prev, next int32
 }
 
-type memoEntry[K comparable, V any] struct {
-	key   K
-	value V
-	bulk  int
-	tier  *memoTier
+func (m *Memo[K, V]) at(number int32) *memoEntry[K, V] {
+	return &m.blocks[number/memoBlock][number%memoBlock]
 }
 
 // Get returns a value if it is still there.
 func (m *Memo[K, V]) Get(k K) (v V, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	at, ok := m.entries[k]
+	number, ok := m.numbers[k]
 	if !ok {
 		return v, false
 	}
-	e := at.Value.(*memoEntry[K, V])
-	e.tier.order.MoveToFront(at)
-	return e.value, true
+	m.unlink(number)
+	m.linkFirst(number)
+	return m.at(number).value, true
 }
 
 // Put remembers a value that takes about bulk bytes, and spares as much work as reading so many nodes.
 func (m *Memo[K, V]) Put(k K, v V, bulk int, spares int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.entries == nil {
-		m.entries = map[K]*list.Element{}
+	if m.numbers == nil {
+		m.numbers = map[K]int32{}
+		for range m.bulk {
+			head := m.take()
+			*m.at(head) = memoEntry[K, V]{prev: head, next: head}
+		}
 	}
-	if earlier, ok := m.entries[k]; ok {
+	if earlier, ok := m.numbers[k]; ok {
 		m.remove(earlier)
 	}
-	e := &memoEntry[K, V]{key: k, value: v, bulk: bulk + memoBulk, tier: &m.cheap}
+	e := memoEntry[K, V]{key: k, value: v, bulk: bulk + memoBulk, tier: cheapTier}
 	if spares >= dearFrom {
-		e.tier = &m.dear
+		e.tier = dearTier
 	}
-	m.entries[k] = e.tier.order.PushFront(e)
-	e.tier.bulk += e.bulk
+	number := m.take()
+	*m.at(number) = e
+	m.linkFirst(number)
+	m.numbers[k] = number
+	m.bulk[e.tier] += e.bulk
 	m.trim()
 }
 
-func (m *Memo[K, V]) remove(at *list.Element) {
-	e := at.Value.(*memoEntry[K, V])
-	e.tier.order.Remove(at)
-	e.tier.bulk -= e.bulk
-	delete(m.entries, e.key)
+// take returns the number of an entry that is not in use.
+func (m *Memo[K, V]) take() int32 {
+	if last := len(m.unused) - 1; last >= 0 {
+		number := m.unused[last]
+		m.unused = m.unused[:last]
+		return number
+	}
+	if m.made%memoBlock == 0 {
+		m.blocks = append(m.blocks, new([memoBlock]memoEntry[K, V]))
+	}
+	m.made++
+	return m.made - 1
+}
+
+func (m *Memo[K, V]) linkFirst(number int32) {
+	e := m.at(number)
+	head := m.at(e.tier)
+	e.prev = e.tier
+	e.next = head.next
+	m.at(head.next).prev = number
+	head.next = number
+}
+
+func (m *Memo[K, V]) unlink(number int32) {
+	e := m.at(number)
+	m.at(e.prev).next = e.next
+	m.at(e.next).prev = e.prev
+}
+
+func (m *Memo[K, V]) remove(number int32) {
+	m.unlink(number)
+	e := m.at(number)
+	m.bulk[e.tier] -= e.bulk
+	delete(m.numbers, e.key)
+	*e = memoEntry[K, V]{}
+	m.unused = append(m.unused, number)
 }
 
 // trim drops the oldest entries of the tier that takes more.
 func (m *Memo[K, V]) trim() {
-	for m.cheap.bulk+m.dear.bulk > m.Room {
-		larger := &m.cheap
-		if m.dear.bulk > m.cheap.bulk {
-			larger = &m.dear
+	for m.bulk[cheapTier]+m.bulk[dearTier] > m.Room {
+		larger := m.at(cheapTier)
+		if m.bulk[dearTier] > m.bulk[cheapTier] {
+			larger = m.at(dearTier)
 		}
-		if larger.order.Len() <= 1 { // the newest stays in any room
+		if larger.prev == larger.next { // the newest stays in any room
 			return
 		}
-		m.remove(larger.order.Back())
+		m.remove(larger.prev)
 		m.hasDropped = true
 	}
 }
@@ -95,7 +138,7 @@ func (m *Memo[K, V]) trim() {
 func (m *Memo[K, V]) Len() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return len(m.entries)
+	return len(m.numbers)
 }
 
 // isComplete reports whether all that was put is still there.
