@@ -52,6 +52,13 @@ func (f *copyFolder) Setting() string {
 	return setting
 }
 
+// readsAhead is false beside an earlier copy, whose unchanged folders are not fetched from the source.
+func (f *copyFolder) readsAhead() bool { return f.at.before == seal.ChunkID{} }
+
+func (f *copyFolder) settingBelow(n *Node) (string, bool) {
+	return f.newFolder(copyPlace{Folder: f.at.Below(n)}).Setting(), !f.isExcluded(n)
+}
+
 func (f *copyFolder) Recall(_ context.Context, _ Part, done *copiedPart) bool {
 	if !f.Memory.reuser.Renew(&done.needs) {
 		return false

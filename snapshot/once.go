@@ -86,6 +86,7 @@ type Walker[V any] struct {
 	verb        string
 	nodes, most int64
 	deepest     int // level, since the part in hand was begun
+	early       earlyTrees
 }
 
 // Walker begins a snapshot that may have so many nodes. The verb begins the errors of folders that cannot be read.
@@ -93,7 +94,7 @@ func (o *Once[V]) Walker(verb string, most int64) *Walker[V] {
 	if o.visits.Room == 0 {
 		o.visits.Room = UsualRoom()
 	}
-	return &Walker[V]{once: o, verb: verb, most: min(most, MaxCopied)}
+	return &Walker[V]{once: o, verb: verb, most: min(most, MaxCopied), early: earlyTrees{}}
 }
 
 // Knows reports whether a result is remembered for a folder of one part.
@@ -110,11 +111,14 @@ func (w *Walker[V]) Dir(ctx context.Context, at Folder, job Job[V]) error {
 	}
 	w.deepest = max(w.deepest, at.Level)
 	parts, err := s.object(ctx, Part{at.Tree, true, true}, true)
+	defer s.readAhead(ctx, s.unknownParts(parts))()
 	for i := 0; i < len(parts) && err == nil; i++ {
-		_, err = s.object(ctx, Part{parts[i], i == 0, i == len(parts)-1}, false)
+		_, err = s.object(ctx, partAt(parts, i), false)
 	}
 	return err
 }
+
+func partAt(parts []seal.ChunkID, i int) Part { return Part{parts[i], i == 0, i == len(parts)-1} }
 
 // folderScan is one call of Dir.
 type folderScan[V any] struct {
@@ -134,10 +138,11 @@ func (s *folderScan[V]) object(ctx context.Context, p Part, mayList bool) (parts
 		return nil, s.failed(context.Cause(ctx))
 	}
 	key := visitKey{p, s.job.Setting()}
+	early := s.early.take(p.ID)
 	if s.recall(ctx, key) {
 		return nil, nil
 	}
-	t, size, err := readTree(ctx, s.at.Source, p.ID)
+	t, size, err := s.read(ctx, p.ID, early)
 	switch {
 	case err != nil:
 		return nil, s.failed(err)
@@ -183,7 +188,9 @@ func (s *folderScan[V]) visit(ctx context.Context, key visitKey, d *DirReader) e
 		return ErrManyNodes
 	}
 	s.deepest = s.at.Level
+	end := s.readAhead(ctx, s.unknownFolders(d.nodes))
 	value, bulk, err := s.job.Visit(ctx, key.Part, d)
+	end()
 	v.value, v.nodes, v.levels = value, s.nodes-before, s.deepest-s.at.Level
 	s.deepest = max(s.deepest, outer)
 	if err == nil && bulk != Forget {

@@ -25,6 +25,8 @@ type Fold[V any] struct {
 	Bulk func(V) int
 	// Failed is told of an error in a folder. The walk goes on behind that folder if it returns nil.
 	Failed func(at Folder, err error) error
+	// ReadsAhead has folders read before their turn. It is for a walk that skips none, and goes on to the end.
+	ReadsAhead bool
 }
 
 // Run sums up what is below a folder that has at most so many nodes. With an error it returns the sum so far.
@@ -33,10 +35,7 @@ func (f Fold[V]) Run(ctx context.Context, at Folder, most int64) (V, error) {
 }
 
 func (f *Fold[V]) dir(ctx context.Context, w *Walker[V], at Folder) (V, error) {
-	job := &folding[V]{fold: f, walker: w, at: at}
-	if f.Setting != nil {
-		job.setting = f.Setting(at.Path)
-	}
+	job := &folding[V]{fold: f, walker: w, at: at, setting: f.setting(at.Path)}
 	err := f.object(&job.sum, at.Tree)
 	if err == nil {
 		err = w.Dir(ctx, at, job)
@@ -45,6 +44,13 @@ func (f *Fold[V]) dir(ctx context.Context, w *Walker[V], at Folder) (V, error) {
 		err = f.Failed(at, err)
 	}
 	return job.sum, err
+}
+
+func (f *Fold[V]) setting(path string) string {
+	if f.Setting == nil {
+		return ""
+	}
+	return f.Setting(path)
 }
 
 func (f *Fold[V]) object(sum *V, id seal.ChunkID) error {
@@ -70,6 +76,12 @@ type folding[V any] struct {
 }
 
 func (j *folding[V]) Setting() string { return j.setting }
+
+func (j *folding[V]) readsAhead() bool { return j.fold.ReadsAhead }
+
+func (j *folding[V]) settingBelow(n *Node) (string, bool) {
+	return j.fold.setting(j.at.PathOf(n)), true
+}
 
 func (j *folding[V]) Recall(_ context.Context, _ Part, sum V) bool {
 	if j.fold.Stands != nil && !j.fold.Stands(sum) {

@@ -122,7 +122,7 @@ func (r *Rewrite) sameContent(ctx context.Context, src snapshot.Source, isCarrie
 		return err
 	}
 	return snapshot.Fold[copies]{
-		Once: once, Setting: func(path string) string { return strconv.FormatBool(isCarried) + path }, Node: node,
+		Once: once, Setting: func(path string) string { return strconv.FormatBool(isCarried) + path }, Node: node, ReadsAhead: true,
 		Join: func(named *copies, more copies) { *named = withNames(*named, more...) },
 		Bulk: func(named copies) int { return bulkOfNames(named) },
 	}

@@ -64,7 +64,7 @@ func (r keptRun) run(ctx context.Context, root snapshot.Folder, most int64) erro
 		Once:   &r.parts,
 		Object: func(sum *witnesses, id seal.ChunkID) error { return r.chunk(sum, chunkName{seal.KindTree, id}) },
 		Node:   func(sum *witnesses, _ string, n *snapshot.Node) error { return r.node(ctx, root.Source, sum, n) },
-		Join:   (*witnesses).join, Stands: r.keepsAll, Bulk: witnesses.bulk,
+		Join:   (*witnesses).join, Stands: r.keepsAll, Bulk: witnesses.bulk, ReadsAhead: true,
 	}.Run(ctx, root, most)
 	return err
 }

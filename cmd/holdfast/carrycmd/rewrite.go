@@ -76,6 +76,7 @@ func RewriteCommand(a *cli.App) *cobra.Command {
 }
 
 func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
+	defer cli.CollectForBackup()()
 	exclude, asTyped, err := backupflags.Excludes(a, f.patterns)
 	if err != nil {
 		return err
