@@ -148,7 +148,7 @@ func (s session) newCommit(ctx context.Context, b Backup) (c *commit, work conte
 // findReusable decides which earlier segments the backup may build on. It loads this lane's and the
 // borrowed ones, asks their holders, and keeps those that are still there and fit into a reference set.
 func (c *commit) findReusable(ctx context.Context, first *round) error {
-	c.dedup = &dedup{dedupSession: c.session}
+	c.dedup = &dedup{dedupSession: c.session, recalls: c.subject.job.Carry != nil}
 	c.borrower = &borrower{borrowerSession: c.session, dedup: c.dedup}
 	c.refs = &references{referencesSession: c.session, dedup: c.dedup}
 	if err := c.dedup.loadOwn(ctx); err != nil {

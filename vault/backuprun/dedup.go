@@ -32,6 +32,7 @@ type dedup struct {
 	absent map[ident.PublicKey]bool // holders of incomplete segments that do not confirm their shards
 
 	splitter *object.Splitter // is told of the pieces of unchanged files; may be nil
+	recalls  bool             // the commit is one of a run that carries snapshots, and asks about most chunks
 }
 
 // dedupSession is what the dedup uses of a Session.
@@ -99,10 +100,26 @@ func (d *dedup) known(kind seal.Kind, id seal.ChunkID) bool {
 
 // homeOf is known that also says where the chunk is.
 func (d *dedup) homeOf(kind seal.Kind, id seal.ChunkID) (snapshot.Home, bool) {
+	if d.recalls && kind == seal.KindData {
+		place, isKnown := d.index().RecallOwn(id)
+		if isKnown && place.Segment.IsZero() {
+			return snapshot.Home{}, false
+		}
+		if isKnown {
+			if home, ok := d.homeAt(kind, id, place); ok { // otherwise a newer place may serve
+				return home, true
+			}
+		}
+	}
 	place, ok := d.index().Own(kind, id, d.Device())
 	if !ok {
 		return snapshot.Home{}, false
 	}
+	return d.homeAt(kind, id, place)
+}
+
+// homeAt is homeOf for a place that the index has given.
+func (d *dedup) homeAt(kind seal.Kind, id seal.ChunkID, place index.Place) (snapshot.Home, bool) {
 	isOften := d.partly.has(place.Segment) && d.index().Copies(kind, id, d.Device()) >= mostCopies
 	home := snapshot.Home{Segment: place.Segment, Entry: place.Entry, IsOften: isOften}
 	return home, d.use(home)

@@ -47,6 +47,7 @@ func (x *Index) addCommit(entry ident.CID, lane ident.PublicKey, meta ident.CID,
 	}
 	x.adding.Lock()
 	defer x.adding.Unlock()
+	x.recalled.additions.Add(1)
 	long := len(part.Chunks) >= runLeast
 	var s progress
 	err := x.update(func(t tx) (err error) {

@@ -47,6 +47,7 @@ type Index struct {
 	heads    *syncmap.Map                       // of runs, by their numbers: *runHead
 
 	longBlocks atomic.Int64 // see keeps
+	recalled   recalled
 }
 
 func newIndex(db database, lane ident.PublicKey) *Index {

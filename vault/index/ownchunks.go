@@ -21,6 +21,9 @@ type OwnChunks struct {
 	starts []uint32   // where each bucket begins in chunks, and where the last one ends
 	chunks []ownChunk // in the order of their IDs
 	places []Place    // one for each claim
+
+	isWhole   bool  // the sweep has reached the last data chunk
+	additions int64 // of the index, at the sweep
 }
 
 // ownChunk has 112 bits of an ID, together with its bucket. IDs are keyed hashes, so no two of a vault share these.
@@ -48,7 +51,7 @@ func (x *Index) OwnChunks(lane ident.PublicKey, lookUps int64) *OwnChunks {
 func (x *Index) ownChunks(lane ident.PublicKey, lookUps int64, most int) *OwnChunks {
 	x.adding.Lock()
 	defer x.adding.Unlock()
-	s := sweep{OwnChunks: &OwnChunks{x: x, lane: lane}, numbers: map[uint64]int{}}
+	s := sweep{OwnChunks: &OwnChunks{x: x, lane: lane, additions: x.recalled.additions.Load()}, numbers: map[uint64]int{}}
 	if src, count, err := x.allRows(); err == nil && lookUps > int64(count/sweptForLookUp) {
 		s.chunks = make([]ownChunk, 0, min(count, most))
 		s.read(src, most)
@@ -139,6 +142,7 @@ func (s *sweep) read(src rows, most int) {
 		}
 		if row == nil || seal.Kind(row[0]) != seal.KindData { // data comes first
 			s.beginBucket(buckets)
+			s.isWhole = true
 			return
 		}
 		s.beginBucket(bucketOf(row[1:]))
