@@ -15,12 +15,17 @@ const mostEmpty = 64
 
 // lastOf returns the newest complete snapshot of a source, and the newest that is not emptied; nil for none.
 func (cat *Catalog) lastOf(ctx context.Context, links []history.Link) (last, full *Snapshot, err error) {
-	looked := 0
+	looked, passed := 0, 0
+	var before *opened
 	for _, l := range slices.Backward(links) {
 		if cat.Releases.IsForgotten(l.CID) {
 			continue
 		}
-		snap, err := cat.Open(ctx, l)
+		passed++
+		if passed == manyToOpen { // after a copy or a rewrite, all of them have to be opened
+			before = cat.loadOpened(l.Entry.Lane)
+		}
+		snap, err := cat.open(ctx, l, before)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -21,6 +21,7 @@ const (
 	openedLimit   = 32 << 20 // of a file
 	longestOpened = 16 << 10 // of one description
 	openedEvery   = 32       // changes for which the file is written again
+	manyToOpen    = 4        // descriptions for which a search reads the file
 	openedHead    = ident.HashSize + 2
 )
 
