@@ -34,6 +34,14 @@ type Row struct {
 	Length int64
 }
 
+// check returns an ErrContent if the row's chunk has another length.
+func (r Row) check(plain []byte) error {
+	if int64(len(plain)) != r.Length {
+		return fmt.Errorf("%w: chunk %s has %d bytes, not %d", ErrContent, r.ID, len(plain), r.Length)
+	}
+	return nil
+}
+
 // RowAt reads row i of rows.
 func RowAt(rows []byte, i int) Row {
 	p := rows[i*RowSize : (i+1)*RowSize]
@@ -204,8 +212,8 @@ func Chunks(ctx context.Context, src Source, n *Node, f func(row Row, plain []by
 				return fmt.Errorf("%w: chunk %d of %d", ErrContent, i, len(rows)/RowSize)
 			}
 			row := RowAt(rows, i)
-			if int64(len(plain)) != row.Length {
-				return fmt.Errorf("%w: chunk %s has %d bytes, not %d", ErrContent, row.ID, len(plain), row.Length)
+			if err := row.check(plain); err != nil {
+				return err
 			}
 			return f(row, plain)
 		})

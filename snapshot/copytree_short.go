@@ -33,7 +33,7 @@ func (f *copyFolder) storeShort(ctx context.Context, nodes []Node) error {
 		workers.Go(func() error {
 			for i := int(next.Add(1)) - 1; i < len(files); i = int(next.Add(1)) - 1 {
 				s := &files[i]
-				s.rows, s.err = recut(ctx, f.From, f.To.File, s.node)
+				s.rows, s.err = f.copyShort(ctx, s.node)
 				if s.err != nil && !f.Gaps.takes(s.err) {
 					next.Store(int64(len(files)))
 					return fmt.Errorf("copy %q: %w", f.at.PathOf(s.node), s.err)
@@ -51,6 +51,34 @@ func (f *copyFolder) storeShort(ctx context.Context, nodes []Node) error {
 		}
 	}
 	return nil
+}
+
+// FramedSource is a Source that can also give a chunk as it is compressed. Frame is nil if it does not.
+type FramedSource interface {
+	FramedChunk(ctx context.Context, row []byte, f func(plain, frame []byte) error) error
+}
+
+// FramedSink is a Sink that takes a file from a FramedSource, and need not compress it again.
+type FramedSink interface {
+	FramedFile(ctx context.Context, plain, frame []byte) (Content, error)
+}
+
+// copyShort stores a file of one chunk, and returns its new rows.
+func (f *copyFolder) copyShort(ctx context.Context, n *Node) ([]byte, error) {
+	from, gives := f.From.(FramedSource)
+	to, takes := f.To.(FramedSink)
+	if !gives || !takes {
+		return recut(ctx, f.From, f.To.File, n)
+	}
+	var content Content
+	err := from.FramedChunk(ForRows(ctx, n.Content), n.Content, func(plain, frame []byte) (err error) {
+		if err := RowAt(n.Content, 0).check(plain); err != nil {
+			return err
+		}
+		content, err = to.FramedFile(ctx, plain, frame)
+		return err
+	})
+	return content.Rows, err
 }
 
 // lackingShort returns the distinct files of one chunk that have to be fetched. Beside an earlier copy it cannot tell.

@@ -77,6 +77,21 @@ func (r reusing) SplitFile(ctx context.Context, in io.Reader) (snapshot.Content,
 	return sink{r.w, r.splitter}.File(ctx, in)
 }
 
+// A copy finds the way around compressing again by these methods.
+var (
+	_ snapshot.FramedSource = (*catalog.View)(nil)
+	_ snapshot.FramedSink   = reusing{}
+)
+
+func (r reusing) FramedFile(ctx context.Context, plain, frame []byte) (snapshot.Content, error) {
+	c, err := r.w.FramedFile(ctx, plain, frame)
+	return snapshot.Content(c), err
+}
+
+func (r reusing) Tree(ctx context.Context, p []byte) (seal.ChunkID, error) {
+	return r.w.TreeBeside(ctx, p)
+}
+
 func (r reusing) Reuse(kind seal.Kind, id seal.ChunkID) (snapshot.Home, bool) {
 	return r.dedup.homeOf(kind, id)
 }

@@ -17,6 +17,8 @@ type wanted struct {
 	id     seal.ChunkID
 	places []index.Place
 	local  int64 // bytes that its caller wants of the first place's segment
+
+	frame *[]byte // see readFramed; nil if none is wanted
 }
 
 // resolve looks up the places of a chunk.
@@ -40,7 +42,7 @@ func (r *Reader) read(ctx context.Context, w wanted, dst []byte) ([]byte, error)
 	var reasons []error
 	for i := 0; i < len(w.places) || r.findMore(&w); i++ {
 		p := w.places[i]
-		plain, err := r.readPlace(ctx, w, p, dst)
+		plain, err := r.readFramed(ctx, w, p, dst)
 		if err == nil {
 			err = r.cfg.Keys.Check(w.kind, w.id, plain)
 		}

@@ -27,17 +27,18 @@ func (r *Reader) Chunks(ctx context.Context, rows []byte, f func(i int, plain []
 	defer leave()
 	defer r.spoolFor(ctx, rows)()
 	if len(rows) == rowSize {
-		return r.oneChunk(ctx, rows, f)
+		return r.oneChunk(ctx, rows, nil, f)
 	}
 	return r.manyChunks(ctx, rows, f)
 }
 
-// oneChunk needs no goroutine: most files have one chunk.
-func (r *Reader) oneChunk(ctx context.Context, rows []byte, f func(i int, plain []byte) error) error {
+// oneChunk needs no goroutine: most files have one chunk. Frame is as in wanted.
+func (r *Reader) oneChunk(ctx context.Context, rows []byte, frame *[]byte, f func(i int, plain []byte) error) error {
 	w, err := r.resolveRow(ctx, rows)
 	if err != nil {
 		return err
 	}
+	w.frame = frame
 	buf, ok := r.chunks.get(ctx.Done())
 	if !ok {
 		return context.Cause(ctx)

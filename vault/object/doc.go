@@ -37,5 +37,5 @@
 //   - Uploading: placer, place, deliver, flight, flow, refusals.
 //   - Reading: reader, plan, chunks, chunk, file, open, cache, ahead, lookedup, kept.
 //   - Downloading: whole, stripes, ranges, gather, download, health, salvage, trailerless, check, checked.
-//   - Shared: meta, location, pool, big_*, line, counters.
+//   - Shared: meta, location, pool, big_*, line, counters, carried.
 package object

@@ -99,6 +99,17 @@ func (w *Writer) storeWhole(ctx context.Context, f *file, p []byte) error {
 
 // storeBeside stores a copy of a chunk in another goroutine.
 func (w *Writer) storeBeside(ctx context.Context, f *file, row []byte, p []byte) error {
+	f.pending.Add(1)
+	err := w.beside(ctx, p, func(plain []byte) error { return w.storeRow(f, row, plain) }, f.settle)
+	if err != nil {
+		f.settle(err)
+	}
+	return err
+}
+
+// beside has another goroutine call store with a copy of p, inside the gate, and then done with the result.
+// After an error neither is called.
+func (w *Writer) beside(ctx context.Context, p []byte, store func([]byte) error, done func(error)) error {
 	buf, ok := w.chunks.get(ctx.Done())
 	if !ok {
 		return context.Cause(ctx)
@@ -108,17 +119,15 @@ func (w *Writer) storeBeside(ctx context.Context, f *file, row []byte, p []byte)
 		return context.Cause(ctx)
 	}
 	n := copy(buf, p)
-	f.pending.Add(1)
 	if !w.spawn(func() {
 		priority.Lower(ctx)
-		err := w.storeRow(f, row, buf[:n])
+		err := store(buf[:n])
 		w.gate.leave()
 		w.chunks.put(buf)
-		f.settle(err)
+		done(err)
 	}) {
 		w.gate.leave()
 		w.chunks.put(buf)
-		f.settle(ErrAborted)
 		return ErrAborted
 	}
 	return nil
