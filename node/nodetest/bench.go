@@ -28,6 +28,8 @@ import (
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store/disk"
+	"holdfast/store/diskshare"
+	"holdfast/store/seats"
 )
 
 // Bench is a member's node without a network: its volume, its shelf, its ledgers.
@@ -70,16 +72,22 @@ func NewBenchAt(t testing.TB, dir string, members int) *Bench {
 // NewBenchOf makes the node of one of a vault's members.
 func NewBenchOf(t testing.TB, dir string, v *ledgertest.Vault, member int) *Bench {
 	t.Helper()
-	return newBench(t, dir, v, member, Capacity)
+	return newBench(t, dir, v, member, Capacity, nil)
 }
 
 // NewSizedBench is NewBench with another capacity.
 func NewSizedBench(t testing.TB, members int, capacity int64) *Bench {
 	t.Helper()
-	return newBench(t, t.TempDir(), ledgertest.NewVault("bench", members), 0, capacity)
+	return newBench(t, t.TempDir(), ledgertest.NewVault("bench", members), 0, capacity, nil)
 }
 
-func newBench(t testing.TB, dir string, v *ledgertest.Vault, member int, capacity int64) *Bench {
+// NewSeatBench makes a seat of an own store, which shares its file system with the other seats of these accounts.
+func NewSeatBench(t testing.TB, accounts *diskshare.Accounts) *Bench {
+	t.Helper()
+	return newBench(t, t.TempDir(), ledgertest.NewVault("bench", seats.Count), 0, Capacity, accounts)
+}
+
+func newBench(t testing.TB, dir string, v *ledgertest.Vault, member int, capacity int64, accounts *diskshare.Accounts) *Bench {
 	t.Helper()
 	b := &Bench{T: t, Vault: v, Me: v.Members[member], Clock: NewClock()}
 	b.Home, b.Log, b.Registry = dir, slog.New(slog.DiscardHandler), prometheus.NewRegistry()
@@ -94,6 +102,7 @@ func newBench(t testing.TB, dir string, v *ledgertest.Vault, member int, capacit
 		Dir: dir, Keys: b.Keys, Volumes: nodeconfig.NewVolumeList(dir, nodeconfig.Config{Capacity: capacity}),
 		Audits: audit.Rules{Every: audit.DefaultEvery, RepairAfter: audit.DefaultRepair, Vetting: audit.RealVetting, Now: b.Clock.Now},
 		Doubt:  mustWatch(t, dir, b.Clock.Now).Doubt, Meters: b.Meters, Now: b.Clock.Now, Stopwatch: b.Clock.Now, Log: b.Log,
+		Accounts: accounts,
 	})
 	if err != nil {
 		t.Fatal(err)
