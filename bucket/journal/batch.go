@@ -97,10 +97,14 @@ type Sealing struct {
 }
 
 // seal returns the sealed section in a Buffer with room for spare more bytes, and lets go of the plaintext.
-func (b *Batch) seal(cfg *Config, spare int) ([]byte, error) {
+func (b *Batch) seal(cfg *Config, key *nextKey, spare int) ([]byte, error) {
 	to := cfg.Recipient()
+	blank, err := key.take(to)
+	if err != nil {
+		return nil, err
+	}
 	buf := bytes.NewBuffer(Buffer(int(b.sealed) + spare)[:0])
-	w, err := seal.NewSectionWriter(buf, b.plainSize(), to)
+	w, err := blank.Begin(buf, b.plainSize())
 	if err != nil {
 		return nil, err
 	}

@@ -104,6 +104,7 @@ func (w *Writer) nextAppend(q *queue, calls []*appendCall, alarm *time.Timer) *a
 }
 
 // start sends an append. An early one gets a copy of the bytes: its pieces may be sent again and recycled before it returns.
+// If no append may follow before the answer, start waits for that, which saves a goroutine.
 func (w *Writer) start(ctx context.Context, q *queue, c *appendCall) {
 	first := c.pieces[0]
 	p, copied := first.p, c.early || len(c.pieces) > 1
@@ -120,15 +121,21 @@ func (w *Writer) start(ctx context.Context, q *queue, c *appendCall) {
 	ctx, request := pace.StartRequest(ctx, int64(len(p)), timeFor(int64(len(p)))+callTime)
 	w.mu.Lock()
 	q.sending = request
+	isAlone := q.interval() == never
 	w.mu.Unlock()
-	w.running.Go(func() {
+	send := func() {
 		defer close(c.done)
 		defer request.End()
 		c.err = q.holder.Append(ctx, name, first.offset, p)
 		if c.took = time.Since(c.sent); c.err == nil && copied {
 			Recycle(p)
 		}
-	})
+	}
+	if isAlone {
+		send()
+		return
+	}
+	w.running.Go(send)
 }
 
 // appended takes in the answer to the oldest append, and returns its error if the holder needs a pause.

@@ -70,11 +70,16 @@ func (b *bench) interval() time.Duration {
 
 // due reports whether the batch is to be cut now. The lock is held.
 //
-// SPEC: A record is sent when a transaction waits for it and no other is on its way, or when it has 4 MiB and fewer than four are.
+// SPEC: A record is sent when a transaction waits for it and no other is on its way, or when it is large and fewer than four are.
+// It is large with 4 MiB, or with more than 1 MiB if a transaction waits for it.
 func (w *Writer) due() bool {
 	b := w.batch
 	isAwaited := b.wanted && len(w.flight) == 0
-	if isAwaited || b.full() && len(w.flight) < memory.Pick(1, 2, fullInFlight) {
+	// The end of an upload is sealed while the record before it is flushed.
+	endsUpload := b.wanted && b.need() > joinedAppend
+	isLarge := b.full() || endsUpload
+	mayFollow := isLarge && len(w.flight) < memory.Pick(1, 2, fullInFlight)
+	if isAwaited || mayFollow {
 		return true
 	}
 	size := b.need()

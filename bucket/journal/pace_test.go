@@ -3,6 +3,8 @@ package journal
 import (
 	"testing"
 	"time"
+
+	"holdfast/internal/system/memory"
 )
 
 func TestTheIntervalFollowsRecentAnswers(t *testing.T) {
@@ -23,6 +25,29 @@ func TestTheIntervalFollowsRecentAnswers(t *testing.T) {
 		}
 		if got := s.interval().Round(ms); got != step.want {
 			t.Errorf("%s: %v, want %v", step.name, got, step.want)
+		}
+	}
+}
+
+func TestWhichRecordsFollowOthersToNearbyHolders(t *testing.T) {
+	most := memory.Pick(1, 2, fullInFlight)
+	for name, c := range map[string]struct {
+		size, ahead int
+		wanted, due bool
+	}{
+		"a small transaction, alone":           {1000, 0, true, true},
+		"a small transaction, behind a record": {1000, 1, true, false},
+		"the end of an upload":                 {2 << 20, most - 1, true, true},
+		"the end of an upload, behind many":    {2 << 20, most, true, false},
+		"an upload that goes on":               {2 << 20, 0, false, false},
+		"a full record":                        {fullBatch, most - 1, false, true},
+	} {
+		w := &Writer{batch: &Batch{data: make([]byte, c.size), wanted: c.wanted}, bench: &bench{}, alarm: time.NewTimer(never), lastCut: time.Now()}
+		for range c.ahead {
+			w.flight = append(w.flight, &Batch{sealed: 1000})
+		}
+		if got := w.due(); got != c.due {
+			t.Errorf("%s: due is %v", name, got)
 		}
 	}
 }
