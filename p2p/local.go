@@ -94,3 +94,9 @@ func (h *Host) moveToSocket(ctx context.Context, s network.Stream, handshake fun
 	}
 	return moved, nil
 }
+
+// hasSocket reports whether the stream's bytes have moved to a socket. That is cheaper to ask than its addresses.
+func (s *stream) hasSocket() bool {
+	_, moved := s.Stream.(*unixsock.Stream)
+	return moved
+}

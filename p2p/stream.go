@@ -168,7 +168,7 @@ func (s *stream) Trips() *pace.Trips {
 }
 
 // IsNear implements pace.Connection.
-func (s *stream) IsNear() bool { return isNear(s.Conn()) }
+func (s *stream) IsNear() bool { return s.hasSocket() || isNear(s.Conn()) }
 
 // IsNear reports whether a node is connected, and runs on this machine.
 func (h *Host) IsNear(node ident.PublicKey) bool {
@@ -193,7 +193,7 @@ func (s *stream) Idle() (sending, receiving time.Duration) {
 // Superseded reports whether a new stream would take a better way: a direct connection in place of a circuit,
 // or a local socket that the node had not listed yet.
 func (s *stream) Superseded() bool {
-	if s.opener == nil {
+	if s.opener == nil || s.hasSocket() {
 		return false
 	}
 	p := s.Conn().RemotePeer()

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
 
@@ -50,16 +51,20 @@ const maxGrants = 4096
 // the newest one of a device whenever that asks for anything.
 type grants struct {
 	mu sync.Mutex
-	m  map[signedName]ledger.Grant
+	m  map[ident.CID]ledger.Grant // by the hash of their bytes in the index
 }
 
-func (c *grants) verify(s ident.Signed, ch ledger.Charter) (ledger.Grant, error) {
-	name := signedName{s.CID(), s.Signature}
+func (c *grants) verify(stored []byte, ch ledger.Charter) (ledger.Grant, error) {
+	name := ident.SumRaw(stored)
 	c.mu.Lock()
 	known, ok := c.m[name]
 	c.mu.Unlock()
 	if ok && known.Vault == ch.ID() {
 		return known, nil
+	}
+	var s ident.Signed
+	if err := wire.Decode(stored, &s); err != nil {
+		return ledger.Grant{}, err
 	}
 	g, err := ledger.VerifyGrant(s, ch.Owner, ch.ID())
 	if err != nil {
@@ -68,7 +73,7 @@ func (c *grants) verify(s ident.Signed, ch ledger.Charter) (ledger.Grant, error)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.m == nil || len(c.m) >= maxGrants {
-		c.m = map[signedName]ledger.Grant{}
+		c.m = map[ident.CID]ledger.Grant{}
 	}
 	c.m[name] = g
 	return g, nil

@@ -275,19 +275,17 @@ func (s *Store) Grant(vault ident.CID, device ident.PublicKey) (ledger.Grant, bo
 	if err != nil {
 		return ledger.Grant{}, false
 	}
-	var signed ident.Signed
-	enrolled := false
+	var stored []byte
 	err = v.read(func(x index) error {
-		var err error
 		if !x.revoked(device) {
-			signed, enrolled, err = x.grant(device)
+			stored = bytes.Clone(x.get(grantsBucket, device.Bytes()))
 		}
-		return err
+		return nil
 	})
-	if err != nil || !enrolled {
+	if err != nil || stored == nil {
 		return ledger.Grant{}, false
 	}
-	g, err := s.grants.verify(signed, v.inForce())
+	g, err := s.grants.verify(stored, v.inForce())
 	return g, err == nil
 }
 

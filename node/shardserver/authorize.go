@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -71,6 +72,7 @@ var _ shardrpc.Backend = (*Server)(nil)
 // Open implements shardrpc.Backend.
 func (s *Server) Open(ctx context.Context, peer ident.PublicKey, vault ident.CID, c shardrpc.Credential) (shardrpc.Session, error) {
 	v := &session{Server: s, vault: vault, peer: peer, signed: c.Charter, counts: new(atomic.Pointer[ledger.Grant])}
+	v.subnet = sync.OnceValue(func() string { return s.Source(peer) })
 	err := v.begin(ctx, c)
 	if c.Newest.Defined() && v.charter.CID() != c.Newest || v.behind() {
 		looked := false
@@ -205,7 +207,8 @@ type session struct {
 	admitted bool           // this node, by that charter
 	signed   ident.Signed   // the first charter
 	peer     ident.PublicKey
-	shown    ledger.Grant // by a device; zero for a node
+	subnet   func() string // the peer's, as at the session's first transfer
+	shown    ledger.Grant  // by a device; zero for a node
 	counts   *atomic.Pointer[ledger.Grant]
 	removed  bool // the peer's operator: only an earlier charter admits it
 	local    bool // the peer is this node itself: nothing goes over the network

@@ -32,7 +32,7 @@ func (s *session) receiving(ctx context.Context, c traffic.Class, r io.Reader) (
 	if s.local {
 		return r, func() {}, nil
 	}
-	done, err = s.Throttle.Down.Begin(s.Source(s.peer), c)
+	done, err = s.Throttle.Down.Begin(s.subnet(), c)
 	return s.Throttle.Down.Reader(ctx, c, s.Throttle.CountReceived(s.vault, c, r)), done, err
 }
 
@@ -41,6 +41,6 @@ func (s *session) sending(ctx context.Context, c traffic.Class) (slow func(w io.
 	if s.local {
 		return func(w io.Writer) io.Writer { return w }, func() {}, nil
 	}
-	done, err = s.Throttle.Up.Begin(s.Source(s.peer), c)
+	done, err = s.Throttle.Up.Begin(s.subnet(), c)
 	return func(w io.Writer) io.Writer { return s.Throttle.Up.Writer(ctx, c, s.Throttle.CountSent(s.vault, c, w)) }, done, err
 }
