@@ -112,7 +112,7 @@ func (n *Node) assemble() {
 		Rejoined: n.puller.Rejoined,
 		Partial:  n.ownPartialDrain,
 	}, n.config)
-	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
+	n.serveShards(net, own)
 	ledgerrpc.Serve(net, ledgerrpc.Config{
 		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Endorser: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads, DrillBook: l, Changes: l, OnRepair: n.auditing.Request,
 		Evictions: evictionServer{n}, Admit: n.wakingAdmit(l.Admit), Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
@@ -120,6 +120,15 @@ func (n *Node) assemble() {
 	followrpc.Serve(net, followServer{n.successions, n})
 	n.serveMailbox(net)
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newGauges(n.look))
+}
+
+// serveShards answers the shard protocol, and the direct appends of a gateway in this process.
+func (n *Node) serveShards(net rpc.Registrar, own *shardserver.Server) {
+	limits := shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)}
+	server := shardrpc.Serve(net, own, limits)
+	if n.process != nil {
+		n.leaveProcess = n.process.Add(n.keys.Cert.Node, server)
+	}
 }
 
 // newMovedSweeper makes what frees the shards that other nodes have taken over.

@@ -59,6 +59,8 @@ type Options struct {
 
 	// LocalSockets lets programs of the node's user on this machine move shards without TLS and TCP.
 	LocalSockets bool
+	// Process, unless it is nil, lists the node while it runs, so that a gateway in this process calls it directly.
+	Process *shardrpc.Process
 }
 
 // Node is one node, assembled from its folder.
@@ -135,6 +137,9 @@ type Node struct {
 
 	diskError atomic.Pointer[datedError] // the last one that the ledgers or a write have met
 
+	process      *shardrpc.Process // may be nil
+	leaveProcess func()            // nil unless the node is listed there
+
 	accounts  *diskshare.Accounts
 	examining fan.LongLock
 	obeying   fan.LongLock
@@ -151,6 +156,7 @@ func Open(ctx context.Context, dir string, o Options) (*Node, error) {
 	n := &Node{dir: dir, now: o.Now, log: o.Log, orders: o.Orders, registry: prometheus.NewRegistry()}
 	n.accounts, n.onNews, n.doze = o.Accounts, o.OnNews, bg.DozeOf(ctx)
 	n.onProbe = o.OnProbe
+	n.process = o.Process
 	if o.LocalSockets {
 		n.local = []string{shardrpc.Protocol}
 	}
@@ -342,6 +348,9 @@ func (n *Node) trustsClock(now time.Time) bool {
 func (n *Node) close() error { return errors.Join(n.closeNetwork(), n.closeFolder()) }
 
 func (n *Node) closeNetwork() error {
+	if n.leaveProcess != nil {
+		defer n.leaveProcess() // after the host, whose streams must end also if an append hangs
+	}
 	if n.client != nil {
 		n.client.Close()
 	}

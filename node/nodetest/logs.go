@@ -40,6 +40,16 @@ func (b *Bench) Gateway(name string, rights ledger.Rights) Gateway {
 	return Gateway{b.Dial(key.Public()).Logs(b.Keys.Cert.Node, b.Vault.ID(), c), key.Public()}
 }
 
+// DirectGateway is Gateway for a device in the node's own process. It has no streams, so it can only append.
+func (b *Bench) DirectGateway(name string, rights ledger.Rights) Gateway {
+	key, c := b.Device(name, rights)
+	process, node := new(shardrpc.Process), b.Keys.Cert.Node
+	b.T.Cleanup(process.Add(node, shardrpc.Serve(pipenet.New().Host(node), b.Shelf, shardrpc.Limits{})))
+	client := shardrpc.NewClient(pipenet.New().Host(key.Public()), shardrpc.Limits{})
+	client.CallDirectly(process, key)
+	return Gateway{client.Logs(node, b.Vault.ID(), c), key.Public()}
+}
+
 // Log names row 0 of a log of the gateway's first epoch.
 func (g Gateway) Log(number uint64) logs.Name {
 	return logs.Name{Lane: g.Lane, Epoch: 1, Number: number}

@@ -162,7 +162,7 @@ func (r *runner) start(ctx context.Context, l seats.Layout) error {
 	ctx, cancel := context.WithCancel(p2p.WithStarter(ctx, nil))
 	n, err := node.Open(ctx, l.NodeDir(seat), node.Options{
 		Now: s.Now, Log: log, Home: s.Home, Orders: s.ordersOf(l, seat), Accounts: r.accounts,
-		LocalSockets: true, OnNews: s.noteNews,
+		LocalSockets: true, Process: s.Process, OnNews: s.noteNews,
 		OnProbe: func(fault error) { s.noteFailure(seat, fault) }, // a refusal does not tell a client what is wrong
 	})
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/prose"
+	"holdfast/p2p/shardrpc"
 	"holdfast/store/seats"
 )
 
@@ -32,6 +33,8 @@ type Store struct {
 	Home string
 	Now  func() time.Time // time.Now if nil
 	Log  *slog.Logger     // of nodes that run in this process; silent if nil
+
+	Process *shardrpc.Process // lists the nodes that run in this process; may be nil
 
 	Terms prose.Terms // words what Add and Replace tell; may be nil
 

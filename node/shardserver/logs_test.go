@@ -189,6 +189,29 @@ func TestWhoMayUseLogs(t *testing.T) {
 	wantErr(t, "a revoked device, on an open stream", full.Append(ctx, logs.Name{Lane: full.Lane, Epoch: 2, Number: 2}, 6, data), shardrpc.ErrRevoked)
 }
 
+func TestDirectAppendsNeedTheSameRights(t *testing.T) {
+	t.Parallel()
+	b, ctx := nodetest.NewBench(t, 4), t.Context()
+	g, data := b.DirectGateway("writer", ledger.Gateway), []byte("record")
+	must(t, g.Append(ctx, g.Log(1), 0, data))
+	streamed := b.Gateway("writer", ledger.Gateway)
+	wantLog(t, streamed, g.Log(1), data)
+
+	reader, full := b.DirectGateway("read", ledger.Read), b.DirectGateway("full", ledger.Full)
+	wantErr(t, "a reader", reader.Append(ctx, reader.Log(1), 0, data), shardrpc.ErrForbidden)
+	wantErr(t, "another's lane", full.Append(ctx, g.Log(1), 6, data), shardrpc.ErrForbidden)
+	must(t, streamed.Fence(ctx, g.Lane, 1, ident.Signed{}))
+	wantErr(t, "a fenced epoch", g.Append(ctx, g.Log(1), 6, data), logs.ErrFenced)
+
+	_, err := b.Ledgers.Accept(ctx, b.Vault.Signed)
+	must(t, err)
+	owner := b.Vault.OwnerLane()
+	b.Certify(owner, owner.Enrol(b.Vault.Grant(ledgertest.Key("full"), ledger.Full)))
+	must(t, full.Append(ctx, full.Log(1), 0, data))
+	b.Certify(owner, owner.Revoke(full.Lane))
+	wantErr(t, "a revoked device, in an open session", full.Append(ctx, full.Log(1), 6, data), shardrpc.ErrRevoked)
+}
+
 func TestTakeover(t *testing.T) {
 	t.Parallel()
 	b, ctx := nodetest.NewBench(t, 4), t.Context()

@@ -65,10 +65,17 @@ type status struct {
 	Last   bool   `cbor:"last,omitempty"`
 }
 
-// pack makes an answer of an error, and says its number. What the table does not
-// know is ErrInternal, and nothing is said about it.
+// pack makes an answer of an error, and says its number.
 func (r Refusals) pack(err error, last bool) (answer []byte, number uint64) {
-	s := status{Status: r[0].Number, Last: last}
+	s := r.statusOf(err)
+	s.Last = last
+	return wire.MustEncode(s), s.Status
+}
+
+// statusOf returns what a peer is told of an error. What the table does not
+// know is ErrInternal, and nothing is said about it.
+func (r Refusals) statusOf(err error) status {
+	s := status{Status: r[0].Number}
 	for _, row := range r {
 		if !errors.Is(err, row.Err) {
 			continue
@@ -82,7 +89,7 @@ func (r Refusals) pack(err error, last bool) (answer []byte, number uint64) {
 		}
 		break
 	}
-	return wire.MustEncode(s), s.Status
+	return s
 }
 
 // unpack makes an error of an answer; nil if it is not a refusal.

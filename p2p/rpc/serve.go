@@ -15,6 +15,7 @@ import (
 type Exchange struct {
 	link
 	gate     *Gate
+	peer     ident.PublicKey
 	source   string
 	reserved int64
 	expected []uint64 // lengths of the parts behind this request
@@ -38,7 +39,7 @@ const Unknown = "unknown"
 func (g *Gate) Serve(ctx context.Context, s Stream, refusals Refusals, answer func(ctx context.Context, x *Exchange, request []byte) error) {
 	stop := context.AfterFunc(ctx, s.Reset)
 	defer stop()
-	x := &Exchange{link: newLink(s, g.limits), gate: g, source: sourceOf(s)}
+	x := &Exchange{link: newLink(s, g.limits), gate: g, peer: s.Remote(), source: sourceOf(s)}
 	ctx = context.WithValue(ctx, exchangeKey{}, x)
 	for x.next(ctx, refusals, answer) {
 	}
@@ -70,9 +71,7 @@ func (x *Exchange) next(ctx context.Context, refusals Refusals, answer func(cont
 	}
 	last := x.pending > 0 || errors.Is(err, ErrBadRequest) || errors.Is(err, ErrBusy)
 	refusal, number := refusals.pack(err, last)
-	if x.limits.Refused != nil {
-		x.limits.Refused(number)
-	}
+	x.refused(number)
 	if x.send(wire.AppendFrame(nil, refusal)) != nil {
 		x.stream.Reset()
 		return false
@@ -87,6 +86,12 @@ func (x *Exchange) next(ctx context.Context, refusals Refusals, answer func(cont
 // Named says what the request is, for whoever counts. The name must be one of the
 // protocol's own, never what the peer has sent.
 func (x *Exchange) Named(verb string) { x.verb = verb }
+
+func (x *Exchange) refused(number uint64) {
+	if x.limits.Refused != nil {
+		x.limits.Refused(number)
+	}
+}
 
 func (x *Exchange) answered(number uint64) {
 	if x.limits.Answered != nil {
@@ -121,7 +126,7 @@ func (x *Exchange) linger(ctx context.Context) {
 }
 
 // Peer returns who asks.
-func (x *Exchange) Peer() ident.PublicKey { return x.stream.Remote() }
+func (x *Exchange) Peer() ident.PublicKey { return x.peer }
 
 // Hold counts n bytes of memory that the answer takes until it has been sent, or
 // returns ErrBusy.

@@ -12,7 +12,10 @@ import (
 )
 
 // remoteLogs is a logs.Holder over the wire. Each call is one request.
-type remoteLogs struct{ remote remote }
+type remoteLogs struct {
+	remote remote
+	direct *directLogs // nil if the client calls no node directly
+}
 
 func (h remoteLogs) ask(ctx context.Context, verb string, f func(c *rpc.Call) error) error {
 	return h.remote.ask(ctx, verb, func(c *rpc.Call) error { return asLogError(f(c)) })
@@ -44,6 +47,9 @@ func asLogError(err error) error {
 func (h remoteLogs) send(ctx context.Context, m spanRequest, p []byte) error {
 	if err := m.check(); err != nil {
 		return err
+	}
+	if node := h.direct.find(); node != nil {
+		return h.remote.named(m.Op, asLogError(h.direct.send(ctx, node, m, p)))
 	}
 	return h.ask(ctx, m.Op, func(c *rpc.Call) error { return c.Ask(refusals, m, nil, p) })
 }

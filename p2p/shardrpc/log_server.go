@@ -44,6 +44,11 @@ func (v *visit) log(ctx context.Context, x *rpc.Exchange, verb string, request [
 	default:
 		return errNoVerb
 	}
+	return asShardError(err)
+}
+
+// asShardError gives the errors of package logs the names that the table of refusals has for them.
+func asShardError(err error) error {
 	switch {
 	case errors.Is(err, logs.ErrNotFound):
 		return alias{err, ErrNotFound}
@@ -58,24 +63,30 @@ func receiveLog(ctx context.Context, x *rpc.Exchange, s LogSession, request []by
 	if err != nil {
 		return err
 	}
-	if m.Frees {
-		ctx = logs.MarkFreeing(ctx)
-	}
 	if err := x.Expect(logBounds, m.N); err != nil {
 		return err
 	}
-	if m.Op == opAppend {
-		err = s.AppendLog(ctx, m.Log.name(), int64(m.Off), int64(m.N), heldReader{x.Row(), x})
-	} else {
-		err = s.TakeLog(ctx, m.Log.name(), int64(m.N), x.Row())
-	}
-	if err != nil {
+	if err := storeSpan(ctx, x, s, m, x.Row()); err != nil {
 		return err
 	}
-	if x.Unread() > 0 {
+	return x.Answer(okAnswer{})
+}
+
+// storeSpan carries out an append or a handover that has been checked, with the bytes in r.
+func storeSpan(ctx context.Context, x *rpc.Exchange, s LogSession, m spanRequest, r io.Reader) (err error) {
+	if m.Frees {
+		ctx = logs.MarkFreeing(ctx)
+	}
+	span := &io.LimitedReader{R: r, N: int64(m.N)}
+	if m.Op == opAppend {
+		err = s.AppendLog(ctx, m.Log.name(), int64(m.Off), int64(m.N), heldReader{span, x})
+	} else {
+		err = s.TakeLog(ctx, m.Log.name(), int64(m.N), span)
+	}
+	if err == nil && span.N > 0 {
 		return fmt.Errorf("%w: a log's bytes were not read", ErrInternal)
 	}
-	return x.Answer(okAnswer{})
+	return err
 }
 
 // heldReader counts what it reads as the request's memory: an append is written only when all of it is here.

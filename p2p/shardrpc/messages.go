@@ -201,20 +201,8 @@ func (m authRequest) credential(parts [][]byte) (Credential, error) {
 
 // greeting encodes auth with its parts.
 func greeting(vault ident.CID, c Credential) ([][]byte, error) {
-	m := authRequest{Op: opAuth, Vault: vault, Grant: !c.Grant.IsZero(), Newest: c.Newest}
-	var parts [][]byte
-	for _, s := range append(append([]ident.Signed{c.Charter}, c.Successors...), c.Grant) {
-		if s.IsZero() {
-			continue
-		}
-		p, err := wire.Encode(s)
-		if err != nil {
-			return nil, err
-		}
-		parts = append(parts, p)
-	}
-	m.Parts = rpc.Lengths(parts)
-	if err := authBounds.Check(m.Parts); err != nil {
+	m, parts, err := authOf(vault, c)
+	if err != nil {
 		return nil, err
 	}
 	p, err := wire.Encode(m)
@@ -222,6 +210,23 @@ func greeting(vault ident.CID, c Credential) ([][]byte, error) {
 		return nil, err
 	}
 	return append([][]byte{wire.AppendFrame(nil, p)}, parts...), nil
+}
+
+// authOf returns the request that shows a credential, and the parts behind it.
+func authOf(vault ident.CID, c Credential) (m authRequest, parts [][]byte, _ error) {
+	m = authRequest{Op: opAuth, Vault: vault, Grant: !c.Grant.IsZero(), Newest: c.Newest}
+	for _, s := range append(append([]ident.Signed{c.Charter}, c.Successors...), c.Grant) {
+		if s.IsZero() {
+			continue
+		}
+		p, err := wire.Encode(s)
+		if err != nil {
+			return m, nil, err
+		}
+		parts = append(parts, p)
+	}
+	m.Parts = rpc.Lengths(parts)
+	return m, parts, authBounds.Check(m.Parts)
 }
 
 // info checks an answer to a question about so many devices.

@@ -40,6 +40,11 @@ func (h remote) ask(ctx context.Context, verb string, f func(c *rpc.Call) error)
 			return nil
 		})
 	}
+	return h.named(verb, err)
+}
+
+// named adds the node and the verb to an error, if there is one.
+func (h remote) named(verb string, err error) error {
 	if err != nil {
 		return &rpc.PeerError{Peer: h.node, Verb: verb, Err: err}
 	}

@@ -19,20 +19,30 @@ const workOfOne = 8
 
 // Serve answers the streams that peers open. It returns at once; the registrar ends
 // the serving.
-func Serve(r rpc.Registrar, b Backend, l Limits) {
-	gate, opens, lists, closes := rpc.NewGate(l), rpc.NewTurns(workOfOne), rpc.NewTurns(workOfOne), rpc.NewTurns(workOfOne)
+func Serve(r rpc.Registrar, b Backend, l Limits) *Server {
+	server := &Server{
+		backend: b, gate: rpc.NewGate(l),
+		opens: rpc.NewTurns(workOfOne), lists: rpc.NewTurns(workOfOne), closes: rpc.NewTurns(workOfOne),
+	}
 	r.Handle(Protocol, func(ctx context.Context, s rpc.Stream) {
-		v := &visit{backend: b, opens: opens, lists: lists, closes: closes}
-		gate.Serve(ctx, s, refusals, v.answer)
+		v := &visit{Server: server}
+		server.gate.Serve(ctx, s, refusals, v.answer)
 	})
+	return server
+}
+
+// Server is what all sessions of one node share.
+type Server struct {
+	backend Backend
+	gate    *rpc.Gate
+
+	opens, lists, closes *rpc.Turns
 }
 
 // visit is the state of one stream: before auth there is no session.
 type visit struct {
-	backend Backend
+	*Server
 	session Session
-
-	opens, lists, closes *rpc.Turns // of the whole server
 }
 
 // answer serves one request.
@@ -93,6 +103,14 @@ func (v *visit) auth(ctx context.Context, x *rpc.Exchange, request []byte) error
 	if err != nil {
 		return err
 	}
+	if err := v.open(ctx, x, m, parts); err != nil {
+		return err
+	}
+	return x.Answer(okAnswer{})
+}
+
+// open judges the credential of auth, and begins the session.
+func (v *visit) open(ctx context.Context, x *rpc.Exchange, m authRequest, parts [][]byte) error {
 	if err := x.Work(ctx, v.opens); err != nil {
 		return err
 	}
@@ -105,7 +123,7 @@ func (v *visit) auth(ctx context.Context, x *rpc.Exchange, request []byte) error
 		return err
 	}
 	v.session = session
-	return x.Answer(okAnswer{})
+	return nil
 }
 
 func (v *visit) put(ctx context.Context, x *rpc.Exchange, request []byte) error {

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/p2p"
 	"holdfast/p2p/network/addressbook"
+	"holdfast/p2p/shardrpc"
 )
 
 // Options are what the program around a session decides.
@@ -62,6 +63,8 @@ type Options struct {
 	Rates p2p.Rates // limits of what is sent and received
 	// Shared, unless nil, lends the session its host. It serves one vault and device.
 	Shared *p2p.Shared
+	// Process, unless nil, lists the seats that run in this process. Without Rates, appends reach them directly.
+	Process *shardrpc.Process
 }
 
 // DefaultWait is the usual Options.Wait. It is long enough for a short command, and short enough for a script

@@ -71,6 +71,9 @@ func (rep *Replica) takeClients(last handover) {
 	last.closeClients()
 	network := rpc.Over[p2p.Stream](rep.Host)
 	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{Streams: shardStreams, Spare: spareStreams})
+	if rep.Options.Rates == (p2p.Rates{}) { // only streams are limited
+		rep.ShardClient.CallDirectly(rep.Options.Process, rep.Profile.Device)
+	}
 	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})
 }
 

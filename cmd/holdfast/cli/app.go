@@ -13,6 +13,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/version"
+	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
@@ -47,6 +48,8 @@ type App struct {
 	UnmountedBy func(vault string) (jobs.State, bool)
 
 	Up, Down LineRate // limits of what is sent and received
+
+	Process *shardrpc.Process // see local.Options; nil unless the command may run the seats itself
 
 	Silent   bool // -qq for a job: no results either
 	Offline  bool // data comes from disks, so no node is to blame for a pause

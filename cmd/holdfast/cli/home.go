@@ -59,7 +59,7 @@ func (a *App) Options() local.Options {
 		Book: addressbook.Book{Dir: h.Dir, Shared: nodehost.DefaultDir()},
 		Now:  a.Now, Stored: a.Stored.Add,
 		Warn: warn, Complete: a.Hints.Complete, Terms: choose, CurrentOperator: a.CurrentOperator,
-		Wait: time.Duration(a.Wait), Rates: p2p.Rates{Up: int64(a.Up), Down: int64(a.Down)},
+		Wait: time.Duration(a.Wait), Rates: p2p.Rates{Up: int64(a.Up), Down: int64(a.Down)}, Process: a.Process,
 		Waits: func() {
 			a.Say("another holdfast process is writing to this vault; waiting for it, at most %s (--retry-lock)", a.Wait)
 		},

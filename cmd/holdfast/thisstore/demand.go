@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/node/ownstore"
 	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
 )
 
 // nodes is one command line's use of the store's nodes.
@@ -41,6 +42,7 @@ func RunInside(ctx context.Context) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.command = nil
+		n.a.Process = new(shardrpc.Process)
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 // Of returns this machine's store, which need not exist.
 func Of(a *cli.App) (ownstore.Store, error) {
 	h, err := cli.Home()
-	return ownstore.Store{Home: cli.Absolute(h.Dir), Now: a.Now}, err
+	return ownstore.Store{Home: cli.Absolute(h.Dir), Now: a.Now, Process: a.Process}, err
 }
 
 // Folders are the values of --store.
