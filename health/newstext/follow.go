@@ -8,16 +8,24 @@ import (
 	"holdfast/ledger"
 )
 
-// followChanges lists another consent, the candidates that have another server, and the operators that the owner no longer declines.
+// followChanges lists another consent, the new candidates and servers, and the changes of whom the owner declines.
 func followChanges(before, after ledger.Charter) (all []string) {
 	if before.Follow != after.Follow {
 		all = append(all, FollowText(after))
 	}
 	for _, s := range after.Candidates {
 		was, stays := before.Candidate(s.Operator)
-		if stays && !was.Same(s) {
+		_, voted := before.Member(s.Operator)
+		isNew := !stays && !voted
+		switch {
+		case stays && !was.Same(s):
 			all = append(all, visible.Name(s.Name)+" has another server")
+		case isNew && before.Admits(s.Operator): // any other is named as newly allowed to store data
+			all = append(all, visible.Name(s.Name)+" may get a vote")
 		}
+	}
+	if refused := slices.DeleteFunc(slices.Clone(after.Declined), before.Declines); len(refused) > 0 {
+		all = append(all, "the operators may no longer bring in "+prose.Plural(len(refused), "operator")+" ("+fingerprints(before, refused)+")")
 	}
 	if freed := slices.DeleteFunc(slices.Clone(before.Declined), after.Declines); len(freed) > 0 && after.Follows() {
 		all = append(all, "the owner no longer refuses "+prose.Plural(len(freed), "operator")+" ("+fingerprints(after, freed)+")")

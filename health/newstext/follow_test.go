@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/deletion/requests"
@@ -52,5 +53,30 @@ func TestANewcomerIsNamedWithItsSource(t *testing.T) {
 		if got := newcomerText(n); !strings.HasSuffix(got, want) {
 			t.Errorf("%q does not end with %q", got, want)
 		}
+	}
+}
+
+func TestARefusalIsNews(t *testing.T) {
+	before := ledgertest.NewFollowingVault("street", 4).Charter
+	member, newcomer := before.Members[0], ledgertest.NewMember("toys").Server()
+	for want, key := range map[string]ident.PublicKey{
+		"(" + member.Name + " " + member.Operator.Short() + ")": member.Operator,
+		"(" + newcomer.Operator.Short() + ")":                   newcomer.Operator,
+	} {
+		after := before
+		after.Declined = []ident.PublicKey{key}
+		if got := strings.Join(changes(before, after), ", "); got != "the operators may no longer bring in 1 operator "+want {
+			t.Error(got)
+		}
+	}
+}
+
+func TestAHolderThatBecomesACandidateIsNews(t *testing.T) {
+	before, toys := ledgertest.NewFollowingVault("street", 4).Charter, ledgertest.NewMember("toys").Server()
+	before.Admitted = []ident.PublicKey{toys.Operator}
+	after := before
+	after.Candidates = []ledger.Server{toys}
+	if got := strings.Join(changes(before, after), ", "); got != "toys may get a vote" {
+		t.Error(got)
 	}
 }

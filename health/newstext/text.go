@@ -152,12 +152,15 @@ func differences(before, after ledger.Charter) (all []string) {
 	return all
 }
 
-// fingerprints lists the first keys, with the names of a charter's candidates.
+// fingerprints lists the first keys, with the names of a charter's members and candidates.
 func fingerprints(ch ledger.Charter, keys []ident.PublicKey) string {
 	const most = 20
 	var all []string
 	for _, k := range keys[:min(len(keys), most)] {
 		s, named := ch.Candidate(k)
+		if m, votes := ch.Member(k); votes {
+			s, named = m.Server(), true
+		}
 		all = append(all, prose.Mark(named, visible.Name(s.Name)+" ")+k.Short())
 	}
 	if len(keys) > most {

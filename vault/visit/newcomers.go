@@ -41,11 +41,14 @@ func (v *Visit) newcomersOf(ctx context.Context, k requests.Case) []requests.New
 	return claimedNewcomers(ctx, v.finder.Host, keys)
 }
 
-// admittedBy returns the operators that a successor admits, and its predecessor does not.
+// admittedBy returns the operators that a successor admits or no longer declines, and that its predecessor does not admit.
 func admittedBy(before, after ledger.Charter) []ident.PublicKey {
 	keys := slices.Clone(after.Admitted)
 	for _, m := range after.Members {
 		keys = append(keys, m.Operator)
+	}
+	if after.Follows() {
+		keys = append(keys, slices.DeleteFunc(slices.Clone(before.Declined), after.Declines)...)
 	}
 	slices.SortFunc(keys, ident.PublicKey.Compare)
 	return slices.DeleteFunc(slices.Compact(keys), before.Admits)

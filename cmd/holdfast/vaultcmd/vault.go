@@ -167,7 +167,7 @@ func printVault(a *cli.App, s *vault.Session) {
 	}
 	if showsNetwork {
 		a.Printf("%v\n", versionSettings(a, s.Replica.Charter()))
-		printFollowing(a, s.Replica.Charter())
+		printFollowing(a, s)
 	} else {
 		a.Printf("rules of version %d%s\n", v.Version, prose.Mark(v.StrictHolds > 0, "   strict holds of up to "+span(v.StrictHolds)))
 	}

@@ -8,11 +8,13 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/health/newstext"
+	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
+	"holdfast/p2p/network/pass"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 )
@@ -88,7 +90,8 @@ func versionSettings(a *cli.App, c ledger.Charter) remedy.Remedy {
 }
 
 // printFollowing says whom a vault that follows its operators may take in.
-func printFollowing(a *cli.App, c ledger.Charter) {
+func printFollowing(a *cli.App, s *vault.Session) {
+	c := s.Replica.Charter()
 	if !c.Follows() {
 		return
 	}
@@ -97,8 +100,19 @@ func printFollowing(a *cli.App, c ledger.Charter) {
 		a.Printf("  candidate %-13s operator %s   zone %s\n", visible.Name(s.Name), prose.Short(s.Operator.String()), visible.Name(s.Zone))
 	}
 	for _, o := range c.Declined {
-		a.Printf("  declined operator %s\n", prose.Short(o.String()))
+		name := listedName(s, o)
+		a.Printf("  declined operator %s%s\n", prose.Short(o.String()), prose.Mark(name != "", "   "+visible.Name(name)))
 	}
+}
+
+// listedName returns an operator's name in the list that this machine has saved; empty if it has none.
+func listedName(s *vault.Session, operator ident.PublicKey) string {
+	n, err := pass.Open(s.Replica.Home.Dir)
+	if err != nil || n.List == nil {
+		return ""
+	}
+	p, _ := n.List.Participant(operator)
+	return p.Name
 }
 
 // refreshFollowing asks for newer rules where the members change them without this machine.
