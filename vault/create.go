@@ -77,6 +77,9 @@ type Plan struct {
 	Thin     bool     // fewer operators than shards: some hold more than one
 	Law      []string // who would hold more shards of a segment than may be lost together, a line each
 
+	// HeldBackBy names the nodes whose old programs keep the vault from following its operators.
+	HeldBackBy []string
+
 	// LeftOut are the operators that were listed or found, and take no shards. It is also set
 	// in the plan that Create returns with an error.
 	LeftOut []holders.Unusable

@@ -17,7 +17,9 @@ func (n *newVault) chooseVersion(nodes []p2p.Node) error {
 		return nil
 	}
 	list, closed := n.listedOperators()
-	follow, err := n.Following.Decide(charters.Site{Network: n.plan.Network, Closed: closed, Zones: charters.ZonesOf(n.plan.Members), Nodes: nodes})
+	at := charters.Site{Network: n.plan.Network, Closed: closed, Zones: charters.ZonesOf(n.plan.Members), Nodes: nodes}
+	n.plan.HeldBackBy = n.Following.HeldBackBy(at)
+	follow, err := n.Following.Decide(at)
 	if err != nil || follow == (ledger.Follow{}) {
 		return err
 	}

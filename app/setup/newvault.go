@@ -52,12 +52,17 @@ func (p *Plan) following() charters.Following {
 }
 
 // Follow returns the consent that a vault of the chosen operators gets; zero if it does not follow them.
-func (p *Plan) Follow() (ledger.Follow, error) {
+func (p *Plan) Follow() (ledger.Follow, error) { return p.following().Decide(p.followingSite()) }
+
+// HeldBackBy names the nodes whose old programs keep that vault from following them.
+func (p *Plan) HeldBackBy() []string { return p.following().HeldBackBy(p.followingSite()) }
+
+func (p *Plan) followingSite() charters.Site {
 	at := charters.Site{Network: p.Offer.Network, Closed: p.Offer.Closed, Nodes: p.Offer.nodes}
 	for _, op := range p.Chosen {
 		at.Zones = append(at.Zones, op.zone)
 	}
-	return p.following().Decide(at)
+	return at
 }
 
 // CheckGuardians refuses guardians and a threshold that no vault can have.

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"holdfast/internal/prose"
+	"holdfast/internal/remedy"
+	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/deletion/longpast"
 )
@@ -56,4 +58,13 @@ func TrustText(f ledger.Follow) string {
 	}
 	return "You trust these operators, and those whom two thirds of them admit later, to keep the vault and to replace an operator that is absent for " +
 		prose.SpanOfSeconds(f.AbsentAfter) + "; none of them can read it."
+}
+
+// HeldBack says that the old programs of some nodes keep a new vault from following its operators. It is empty for none.
+func HeldBack(nodes []string) remedy.Remedy {
+	if len(nodes) == 0 {
+		return remedy.Remedy{}
+	}
+	return remedy.Stepf("the vault does not follow its operators, so only the kit can replace one: holdfast is older than 1.7 at %s; once that is updated, request following, which has a waiting time: %v",
+		visible.Text(prose.Some(nodes)), remedy.Command{"vault", "change", "--absent-after", "30d", "--phrase-file", "KIT"})
 }

@@ -76,6 +76,22 @@ func (f Following) Decide(at Site) (ledger.Follow, error) {
 	return ledger.Follow{}, err
 }
 
+// HeldBackBy names the nodes whose old programs are all that keeps a new vault from following by default.
+func (f Following) HeldBackBy(at Site) (names []string) {
+	nodes := at.Nodes
+	at.Nodes = nil
+	if follow, _ := f.Decide(at); follow == (ledger.Follow{}) { // an error is the creation's to report
+		return nil
+	}
+	for _, n := range nodes {
+		if n.TooOldFor(ledger.CharterV3) {
+			names = append(names, n.Certificate.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // check refuses a time or members with which no vault follows.
 func (f Following) check(network string, zones []string) error {
 	isSeat := func(zone string) bool {

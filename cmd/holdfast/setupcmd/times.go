@@ -151,11 +151,14 @@ func days(d time.Duration) string {
 	return prose.Plural(int(d/day), "day")
 }
 
-// sayTrust says whom the owner of a vault that follows its operators trusts.
+// sayTrust says whom the owner of a vault that follows its operators trusts, or which old programs keep it from following.
 func (s *session) sayTrust() {
 	follow, _ := s.plan.Follow() // the creation reports what cannot follow
 	if trust := newstext.TrustText(follow); trust != "" {
 		s.say("\n%s", trust)
+	}
+	if held := newstext.HeldBack(s.plan.HeldBackBy()); !held.IsZero() {
+		s.Warn("%v", held)
 	}
 }
 

@@ -254,6 +254,9 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	if plan.Thin {
 		a.Warn("%d operators for %v: some hold more than one shard of a segment", len(plan.Members), plan.Code)
 	}
+	if held := newstext.HeldBack(plan.HeldBackBy); !held.IsZero() {
+		a.Warn("%v", held)
+	}
 	a.SayLaw(plan.Law)
 	ShowLeftOut(a, plan.LeftOut)
 	a.Report(createdMessage{
@@ -312,6 +315,9 @@ func ShowPlan(a *cli.App, p vault.Plan) {
 	}
 	if trust := newstext.TrustText(p.Follow); trust != "" {
 		cli.Writef(a.Err, "%s\n", trust)
+	}
+	if held := newstext.HeldBack(p.HeldBackBy); !held.IsZero() {
+		cli.Writef(a.Err, "%s\n", a.Sprintf("%v", held))
 	}
 	guarding.ShowGuardians(a, a.Err, p.Guardians, p.Threshold)
 	showAlone(a, a.Err, p)
