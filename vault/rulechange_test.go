@@ -219,9 +219,15 @@ func TestBackupBeginsAgainForANewKey(t *testing.T) {
 		t.Errorf("a stream: %v", err)
 	}
 	s.Close()
+	begun(till).Close() // it drops the stream's draft
 
 	tree := makeTree(t, 35)
 	s = begun(till)
+	s.Replica.Options.Warn = func(text string) {
+		if strings.Contains(text, "interrupted") {
+			t.Errorf("no run was interrupted: %s", text)
+		}
+	}
 	once := sync.OnceFunc(rotate)
 	r, err := backuprun.Run(t.Context(), s, backuprun.Backup{Paths: []string{tree}, Program: "test", Expects: func(snapshot.Stats) { once() }})
 	if err != nil {
@@ -231,4 +237,23 @@ func TestBackupBeginsAgainForANewKey(t *testing.T) {
 		t.Errorf("snapshots %v under rule set %d", ids, s.Replica.Charter().Number)
 	}
 	owner.Restore("latest", tree)
+}
+
+func TestBackupOfADeviceThatIsRevokedMeanwhileSaysSo(t *testing.T) {
+	effort.Slow(t)
+	t.Parallel()
+	owner := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
+	s := begun(owner.Joined("till", devices.NewDevice{Rights: ledger.Append}))
+	revoke := func() {
+		other := owner.Open()
+		defer other.Close()
+		if _, err := other.Registry.RevokeDevice(t.Context(), owner.Kit.Entropy, "till"); err != nil {
+			t.Error(err)
+		}
+	}
+	stream := io.MultiReader(strings.NewReader("begun with a valid grant"), pause(revoke))
+	_, err := backuprun.Run(t.Context(), s, backuprun.Backup{Name: "f", Stream: stream, Program: "test"})
+	if !errors.Is(err, replica.ErrNoRight) || !errors.Is(err, ledger.ErrRevoked) || errors.Is(err, object.ErrTooFewHolders) {
+		t.Errorf("the backup fails with: %v", err)
+	}
 }

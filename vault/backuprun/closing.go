@@ -30,6 +30,9 @@ const maxAgain = 4
 //
 // SPEC: A writer MUST NOT rely on a released segment or one refused with 26; it sends those chunks again.
 func (s session) again(ctx context.Context, b Backup, began ident.CID, err error) (bool, error) {
+	if revoked := s.confirmRevocation(ctx, err); revoked != nil {
+		return false, revoked
+	}
 	if b.Stream == nil && s.isOutrun(ctx, began, err) {
 		s.Warn("the vault's rules have changed; the backup begins again under the new ones")
 		return true, nil
@@ -56,6 +59,18 @@ func (s session) again(ctx context.Context, b Backup, began ident.CID, err error
 	}
 	s.leavePassed(ctx) // a refusal names only some segments
 	return true, nil
+}
+
+// confirmRevocation returns the members' word that this device is revoked, if a node has refused a run for that reason.
+// That node's word alone could be a lie.
+func (s session) confirmRevocation(ctx context.Context, err error) error {
+	if !errors.Is(err, shardrpc.ErrRevoked) && !errors.Is(err, ledger.ErrRevoked) {
+		return nil
+	}
+	if _, refused := s.Replica.Sync(ctx); errors.Is(refused, ledger.ErrRevoked) {
+		return refused
+	}
+	return nil
 }
 
 // isOutrun reports whether a run has failed for a change of the charter that it could not follow on its way. The

@@ -202,7 +202,7 @@ func (rep *Replica) pending(signed ident.Signed, lane ident.PublicKey) (ledger.E
 	}
 	void := e.Charter != rep.charter.CID() // it is above the start of the charter in force
 	if void && lane != rep.charter.Owner {
-		rep.Warn("the rules have changed since an interrupted run; its data is sent again")
+		rep.Warn("what was stored under the earlier rules cannot be committed; that data is sent again")
 	}
 	return e, !void
 }
