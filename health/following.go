@@ -1,16 +1,19 @@
 package health
 
 import (
+	"slices"
+
 	"holdfast/health/situation"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
+	"holdfast/vault/follow"
 	"holdfast/vault/status"
 )
 
 // This file holds the steps of a vault that follows its operators. While it has a quorum, none needs the owner's kit.
 
-// AwaitOperators is the remedy that the members carry out, once their operators have admitted a server.
+// AwaitOperators is the remedy that the members carry out, once their operators have admitted a server or voted for a removal.
 const AwaitOperators remedy.Kind = "await_operators"
 
 // byOperators says what the members do, and where to see how far they are.
@@ -25,7 +28,7 @@ func (f Facts) planWhileFollowing(s status.Step) remedy.Plan {
 	}
 	switch s.Kind {
 	case status.StepReplace:
-		text := "the operators give its vote to a newcomer after " + prose.FormatSpan(f.Charter.AbsentAfter())
+		text := "the operators invite and admit a newcomer, which gets its vote after " + prose.FormatSpan(f.Charter.AbsentAfter())
 		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + text)}
 	case status.StepAddServer:
 		return remedy.Plan{situation.Revive(s), byOperators(situation.IfGoneForGood(s) + "the operators invite and admit a newcomer that takes over its data")}
@@ -40,10 +43,27 @@ func (f Facts) planWhileFollowing(s status.Step) remedy.Plan {
 	return nil
 }
 
+// nextWhileFollowing is the step for the operators that are due to go, and that the members have not let go.
+func (f Facts) nextWhileFollowing() remedy.Plan {
+	networkStatus := remedy.Command{"network", "status"}
+	i := slices.IndexFunc(f.Due, func(i follow.Item) bool { return i.NoSuccessor })
+	if i < 0 {
+		votes := remedy.Stepf("the vault uses it until %d of its %d members have voted for the removal, and %v says whose vote is missing",
+			f.Charter.Quorum(), len(f.Charter.Members), networkStatus)
+		return remedy.Plan{votes.As(AwaitOperators), ownerRuns(FollowNetwork()).When("if they do not vote")}
+	}
+	newcomer := remedy.Stepf("the vault needs a newcomer in its place: an operator invites one with %v, and the others admit it; %v says who has not",
+		remedy.Command{"network", "invite", "NAME"}, networkStatus).As(AwaitOperators)
+	if f.Due[i].Kind == follow.Gone {
+		newcomer = newcomer.When("if it does not come back")
+	}
+	return remedy.Plan{newcomer}
+}
+
 // departureWhileFollowing is departureNext in a vault that follows.
 func departureWhileFollowing(ch ledger.Charter) remedy.Remedy {
 	if len(ch.Candidates) > 0 {
 		return byOperators("the other operators take over by themselves")
 	}
-	return byOperators("the other operators take over by themselves, and may need a newcomer for that")
+	return byOperators("the other operators take over if they are enough, and otherwise need a newcomer")
 }

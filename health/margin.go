@@ -85,7 +85,7 @@ func (f Facts) goneOperators() (names []string) {
 func (f Facts) replacementInNetwork(s status.Step) remedy.Plan {
 	replacesMember := s.Kind == status.StepReplace && len(s.Names) > 0
 	isOfDisks := len(s.Folders) > 0 || f.Store.Alone
-	if !replacesMember || isOfDisks {
+	if !replacesMember || isOfDisks || f.Charter.Follows() {
 		return nil
 	}
 	i := slices.IndexFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew && i.Name == s.Names[0] })

@@ -58,6 +58,9 @@ func (f Facts) nextToFollow() (next remedy.Plan, kit bool) {
 		step := f.Status.NextForBackups(f.Standing)
 		return f.PlanFor(step), step.Kind != status.StepBringBack
 	}
+	if f.Charter.Follows() {
+		return f.nextWhileFollowing(), false
+	}
 	needsMoreThanKeys := slices.ContainsFunc(f.Due, func(i follow.Item) bool { return i.Urgent && i.Kind != follow.Renew })
 	if !needsMoreThanKeys { // the alarms of owners, operators and guardians then name the same command
 		return f.PlanFor(f.Status.NextForVotes(f.Standing)), true

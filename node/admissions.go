@@ -192,11 +192,23 @@ func (n *Node) isCurrentOperator(operator ident.PublicKey) bool {
 	return p.Votes()
 }
 
+func (n *Node) removedOperators() (keys []ident.PublicKey) {
+	if n.keeper == nil || n.keeper.List() == nil {
+		return nil
+	}
+	for _, p := range n.keeper.List().Participants() {
+		if p.Operator && p.State == network.Removed {
+			keys = append(keys, p.Key)
+		}
+	}
+	return keys
+}
+
 // toldAdmissions returns the operator's decisions, and with circles those of the vaults in which this node votes.
 func (n *Node) toldAdmissions(ctx context.Context, circles bool) followrpc.Admissions {
 	told := n.admissions().Told()
 	if circles {
-		var all admission.Circles
+		all := admission.Circles{Removed: n.removedOperators(), Now: n.now()}
 		_ = n.eachChain(ctx, all.Add) // a volume that is away knows of no vault
 		told.Circles = all.Largest()
 	}

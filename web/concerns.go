@@ -175,6 +175,9 @@ func operatorRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []conce
 	}
 	kind := f.Due[0].Kind
 	row := concern{Tone: toneOf(c), Text: say("due_"+string(kind), "names", due(kind)), Next: say("change_is_due")}
+	if c.Plan().Has(health.AwaitOperators) { // the vault follows its operators
+		return []concern{withPlan(v, row, c.Plan())}
+	}
 	if row.Buttons = []link{v.button("follow")}; c.NeedsPerson() {
 		row.Next = say("next_follow")
 	}

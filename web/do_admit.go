@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"holdfast/app/messages"
+	"holdfast/internal/remedy"
 	"holdfast/node/admission"
 )
 
@@ -22,6 +23,11 @@ func (s *Server) admissionRows(v participantsView) (rows []concern) {
 			row.Buttons = []link{s.button("admit")}
 		}
 		rows = append(rows, row)
+	}
+	for _, r := range v.Admissions.Removals {
+		if next := r.Next(); !next.IsZero() {
+			rows = append(rows, concern{Tone: still, Text: say("admission_removed", "name", r.Name), Next: sayPlan(remedy.Plan{next})})
+		}
 	}
 	for _, op := range v.Admissions.Unseated {
 		rows = append(rows, concern{Tone: still, Text: say("admission_unseated", "name", op.Name)})

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/followrpc"
+	"holdfast/placement/margin"
 )
 
 // Overview says whose admission is missing. It rests on the nodes' unsigned word, and is only for people.
@@ -18,6 +20,7 @@ type Overview struct {
 	Quorum    int        `cbor:"quorum"`             // the largest of those vaults
 	Waiting   []Waiting  `cbor:"waiting,omitempty"`  // sorted by name
 	Unseated  []Operator `cbor:"unseated,omitempty"` // have lost a vote, and do not answer
+	Removals  []Removal  `cbor:"removals,omitempty"`
 }
 
 // Waiting is a server that some following vault does not name yet.
@@ -49,7 +52,7 @@ type Report struct {
 // for admission even if no operator has admitted them yet.
 func Summarize(reports []Report, newcomers []ledger.Server) Overview {
 	circles := circlesOf(reports)
-	o := Overview{Following: len(circles) > 0}
+	o := Overview{Following: len(circles) > 0, Removals: removalsOf(circles, reports)}
 	for _, s := range applicants(reports, newcomers) {
 		if w := waitingOf(s, circles, reports); w.Vaults > 0 {
 			o.Waiting = append(o.Waiting, w)
@@ -124,23 +127,31 @@ func waitingOf(s ledger.Server, circles []followrpc.Circle, reports []Report) Wa
 // count adds the vaults of a circle that does not name the server.
 func (w *Waiting) count(c followrpc.Circle, reports []Report) {
 	w.Vaults += c.Vaults
-	needed := c.Quorum
-	missing := slices.Clone(w.Missing)
+	admits := func(r Report) bool { return r.Admits(w.Server) }
+	if needed, missing := tally(c, w.Server.Operator, reports, admits, w.Missing); needed > 0 {
+		w.Lacking += c.Vaults
+		w.Needed = max(w.Needed, needed)
+		w.Missing = missing
+	}
+}
+
+// tally returns how many more members of a circle have to agree to a decision about an operator. It adds those that
+// have not to a copy of a list.
+func tally(c followrpc.Circle, about ident.PublicKey, reports []Report, agrees func(Report) bool, list []Operator) (needed int, missing []Operator) {
+	needed = c.Quorum
+	missing = slices.Clone(list)
 	for _, m := range c.Endorsers {
 		i := slices.IndexFunc(reports, func(r Report) bool { return r.Server.Same(m) })
 		switch {
-		case m.Operator == w.Server.Operator: // its old server has no say
-		case i >= 0 && reports[i].Admits(w.Server):
+		case m.Operator == about: // its own server has no say
+		case slices.Contains(c.Removed, m.Operator): // it is not asked
+		case i >= 0 && agrees(reports[i]):
 			needed--
 		default:
 			missing = withOperator(missing, m, i < 0 || reports[i].Stopped)
 		}
 	}
-	if needed > 0 {
-		w.Lacking += c.Vaults
-		w.Needed = max(w.Needed, needed)
-		w.Missing = missing
-	}
+	return needed, missing
 }
 
 // withOperator adds a server's operator to a list that is sorted by name, unless it is there.
@@ -154,7 +165,12 @@ func withOperator(list []Operator, s ledger.Server, silent bool) []Operator {
 }
 
 // Circles collects the circles of a node's vaults. The zero value is empty.
-type Circles struct{ distinct map[string]followrpc.Circle }
+type Circles struct {
+	Removed []ident.PublicKey // the operators that the network's list has removed
+	Now     time.Time
+
+	distinct map[string]followrpc.Circle
+}
 
 // Add counts a vault, if it follows its operators.
 func (cs *Circles) Add(chain ledger.Chain) {
@@ -171,6 +187,15 @@ func (cs *Circles) Add(chain ledger.Chain) {
 	for _, s := range ch.Candidates {
 		if HasVoted(chain, s.Operator) {
 			c.Unseated = append(c.Unseated, s.Operator)
+		}
+	}
+	for _, o := range ch.Holders() {
+		if !slices.Contains(cs.Removed, o) {
+			continue
+		}
+		c.Removed = append(c.Removed, o)
+		if margin.NeedsNewcomer(chain, o, cs.Removed, cs.Now) {
+			c.Needed = append(c.Needed, o)
 		}
 	}
 	if cs.distinct == nil {

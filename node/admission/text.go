@@ -10,7 +10,7 @@ import (
 	"holdfast/p2p/network"
 )
 
-// InList returns the overview in the names of a closed network's list, without the operators that it has removed.
+// InList returns the overview in the names of a closed network's list, which decides who counts as removed.
 // A node chooses the name in its certificate itself.
 func (o Overview) InList(l *network.List) Overview {
 	isRemoved := func(key ident.PublicKey) bool {
@@ -29,6 +29,12 @@ func (o Overview) InList(l *network.List) Overview {
 	o.Deciders = labelled(o.Deciders)
 	o.Unseated = slices.DeleteFunc(labelled(o.Unseated), func(op Operator) bool { return isRemoved(op.Key) })
 	o.Waiting = slices.DeleteFunc(slices.Clone(o.Waiting), func(w Waiting) bool { return isRemoved(w.Server.Operator) })
+	o.Removals = slices.DeleteFunc(slices.Clone(o.Removals), func(r Removal) bool { return !isRemoved(r.Key) })
+	for i, r := range o.Removals {
+		p, _ := l.Participant(r.Key)
+		o.Removals[i].Name = p.Label
+		o.Removals[i].Missing = labelled(r.Missing)
+	}
 	for i := range o.Waiting {
 		w := &o.Waiting[i]
 		w.AdmittedBy, w.Missing = labelled(w.AdmittedBy), labelled(w.Missing)

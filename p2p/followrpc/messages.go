@@ -77,6 +77,8 @@ type Circle struct {
 	Candidates []ledger.Server   `cbor:"candidates,omitempty"`
 	Unseated   []ident.PublicKey `cbor:"unseated,omitempty"` // operators of candidates that have had a vote
 	Declined   []ident.PublicKey `cbor:"declined,omitempty"`
+	Removed    []ident.PublicKey `cbor:"removed,omitempty"` // holders that the network's list has removed
+	Needed     []ident.PublicKey `cbor:"needed,omitempty"`  // those of them that only a newcomer can replace
 	Vaults     int               `cbor:"vaults"`
 }
 

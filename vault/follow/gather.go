@@ -157,9 +157,6 @@ func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed boo
 	if g.Stop(); g.network == nil {
 		return nil, growth, false
 	}
-	if g.session.Replica.Charter().Follows() { // its members do what is due
-		return nil, growth, true
-	}
 	f, _ := factsOf(g.session, g.network) // declined operators are then shown again
 	for _, h := range st.Holders {
 		if h.Err != nil {
@@ -171,6 +168,9 @@ func (g *Glance) Open(st status.Status) (items []Item, growth Growth, closed boo
 		if !f.hasAnswered(p.Key) && !slices.ContainsFunc(p.Nodes, func(node ident.PublicKey) bool { return g.round[node] }) {
 			f.Unheard = append(f.Unheard, p.Key)
 		}
+	}
+	if f.Chain.Current().Follows() {
+		return f.leftByMembers(), growth, true
 	}
 	items = f.Open()
 	plan := f.Plan()

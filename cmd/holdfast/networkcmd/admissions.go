@@ -18,10 +18,13 @@ import (
 func admitLine(w admission.Waiting) remedy.Command { return remedy.Command{"network", "admit", w.Ref} }
 
 // admissionFindings is the part of the verdict about who comes and goes. A newcomer that some
-// operators do not want is no fault, so none of it needs a person.
+// operators do not want is no fault, and a removed one that stays alarms the vaults' owners. So none of it needs a person.
 func admissionFindings(o admission.Overview, self ident.PublicKey) (found []backupwatch.Finding) {
 	for _, w := range o.Waiting {
 		found = append(found, backupwatch.Finding{Text: w.Text(), Next: nextForAdmission(w, self)})
+	}
+	for _, r := range o.Removals {
+		found = append(found, backupwatch.Finding{Text: r.Text(), Next: r.Next()})
 	}
 	for _, op := range o.Unseated {
 		found = append(found, backupwatch.Finding{

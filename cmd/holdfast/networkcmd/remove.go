@@ -34,8 +34,9 @@ func networkRemove(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "vote to remove a participant", Args: cli.Exactly(1),
 		Long: "Casts this operator's vote. Once more than half of the operators have voted, the removal is final:\n" +
-			"the participant can store no new data. Its vaults stay readable, and no vault loses a member or a\n" +
-			"shard. NAME is a name or a fingerprint, as holdfast network status shows them.",
+			"the participant can store no new data. Its vaults stay readable. A vault that follows its operators lets\n" +
+			"a removed operator go once two thirds of its members have voted, if it has enough other operators.\n" +
+			"NAME is a name or a fingerprint, as holdfast network status shows them.",
 		Example: "  holdfast network remove kiosk\n  holdfast network remove kiosk --cancel",
 		RunE: func(c *cobra.Command, args []string) error {
 			s, err := speakerOf(c.Context(), dir)
@@ -70,8 +71,8 @@ func printVote(a *cli.App, v node.NetworkView, p network.Participant, cancelled 
 		case m.Removed:
 			a.Printf("%s is removed: it can store no new data, and its vaults stay readable\n", p.Label)
 			if p.Operator {
-				a.Say("vaults that follow their operators let it go once a quorum of them has voted; in the others it stays a member until their owners replace it: %v",
-					remedy.Command{"vault", "change", "--follow-network", "--phrase-file", "KIT"})
+				a.Say("a vault that follows its operators may need more votes or a newcomer to let it go, and %v says which", remedy.Command{"network", "status"})
+				a.Say("in any other vault it stays a member until the owner replaces it: %v", health.HintFollow())
 			}
 		case cancelled:
 			a.Printf("this operator does not vote to remove %s; %s\n", p.Label, tally(m.Votes, m.Needed))
