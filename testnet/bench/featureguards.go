@@ -51,8 +51,9 @@ func (f *featureRound) mirrorRows(n notes, v *holdfast.Vault) {
 	f.row("restore over last night's mirror", mirror(f.own, own.newest), mirror(f.restic, restic.newest))
 	f.change(n, n.count/1000)
 	f.prepare(f.backups(n.dir)...)
+	newest := f.own.snapshots(n.dir).newest // so many changes within minutes count as a loss, which stops latest
 	f.row("Go: restore over last night's mirror", f.inProcess(func() error {
-		_, err := v.Restore(f.ctx, holdfast.Latest, f.path("mirror-"+Holdfast), &holdfast.RestoreOptions{Path: n.dir})
+		_, err := v.Restore(f.ctx, newest, f.path("mirror-"+Holdfast), &holdfast.RestoreOptions{Path: n.dir})
 		return err
 	}))
 }
