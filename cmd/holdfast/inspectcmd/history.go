@@ -59,8 +59,9 @@ func HistoryCommand(a *cli.App) *cobra.Command {
 				return restoreVersion(c.Context(), a, at, f)
 			}
 			return inquire(c.Context(), a, func(q *inquiry) error {
+				reader, examiner := q.reader.SharedWith(q.examiner())
+				q.reader = reader
 				all, err := q.versions(c.Context(), at, f)
-				examiner := q.examiner()
 				for _, v := range all {
 					printVersion(a, v, catalog.KindsOf(examiner.Flaws(c.Context(), *v.Last, v.Path, restorer.Options{})))
 				}

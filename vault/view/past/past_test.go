@@ -215,6 +215,20 @@ func TestHistoryBehindALink(t *testing.T) {
 	}
 }
 
+func TestExaminerUsesWhatAHistoryHasRead(t *testing.T) {
+	b, r := newBed()
+	b.snap(b.dir("shop", file("f", "1")), b.dir("unseen", file("g", "1")))
+	r, examiner := r.SharedWith(catalog.Examiner{})
+	r.History(t.Context(), b.snaps, "/shop/f", false)
+	before := b.reads.Load()
+	data, _ := examiner.Read(t.Context(), b.snaps[0])
+	defer data.Close()
+	_, err := snapshot.Find(t.Context(), data, b.snaps[0].Info.Root, "/shop/f")
+	want(t, "<nil> 0", err, b.reads.Load()-before)
+	_, err = snapshot.Find(t.Context(), data, b.snaps[0].Info.Root, "/unseen/g")
+	want(t, "<nil> 1", err, b.reads.Load()-before)
+}
+
 func TestStats(t *testing.T) {
 	b, r := newBed()
 	x, y := file("x", "1234"), file("y", "1234")

@@ -24,6 +24,8 @@ type Reader struct {
 	Open func(context.Context, catalog.Snapshot) (Data, error)
 	// Failed is told of each path that could not be read. The result lacks what is there.
 	Failed func(s catalog.Snapshot, path string, err error)
+
+	remembered *remembered // see SharedWith
 }
 
 // Limits for one snapshot.
@@ -83,7 +85,12 @@ func (r Reader) with(s catalog.Snapshot, f func(*trees)) {
 		return
 	}
 	t := &trees{reader: r, snap: &s, slots: make(chan struct{}, workers-1)}
-	if f(t); t.Data != nil && t.err == nil {
+	f(t)
+	t.closeIfOpen()
+}
+
+func (t *trees) closeIfOpen() {
+	if t.Data != nil && t.err == nil {
 		t.Close()
 	}
 }
@@ -98,10 +105,18 @@ func (t *trees) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error) {
 	case t.entries.Load() > maxEntries:
 		return nil, snapshot.ErrManyNodes
 	}
+	if object, ok := t.reader.remembered.get(id); ok {
+		return object, nil
+	}
 	if err := t.open(ctx); err != nil {
 		return nil, err
 	}
-	return t.Data.Tree(ctx, id)
+	object, err := t.Data.Tree(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	t.reader.remembered.put(id, object)
+	return object, nil
 }
 
 // open must succeed before Data is used.
