@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"filippo.io/age"
 )
 
 // ErrFull says that a chunk does not fit into a section any more.
@@ -31,11 +33,38 @@ type SectionWriter struct {
 // belongs to the writer until Close. A buffer with a capacity of SealedSize of the
 // limit never grows: its bytes stay where they are.
 func NewSectionWriter(buf *bytes.Buffer, limit int64, recipients ...Recipient) (*SectionWriter, error) {
-	b, err := NewBlank(recipients...)
-	if err != nil {
-		return nil, err
+	most := maxPlain(len(recipients))
+	if limit < 0 || limit > most || limit > 0 && limit < footerSize {
+		return nil, fmt.Errorf("begin section: a limit of %d bytes is not possible", limit)
 	}
-	return b.Begin(buf, limit)
+	w := &SectionWriter{limit: limit, bounded: limit > 0}
+	if !w.bounded {
+		w.limit = most
+	}
+	to, err := ageRecipients(recipients)
+	if err != nil {
+		return nil, fmt.Errorf("begin section: %w", err)
+	}
+	first := &keyWitness{HybridRecipient: to[0].(*age.HybridRecipient)}
+	to[0] = first
+	before := buf.Len()
+	if w.cipher, err = age.Encrypt(buf, to...); err != nil {
+		return nil, fmt.Errorf("begin section: %w", err)
+	}
+	w.header = buf.Len() - before - nonceSize
+	w.key = new(first.key.PayloadKey([nonceSize]byte(buf.Bytes()[before+w.header:])))
+	return w, nil
+}
+
+// keyWitness is a recipient that remembers the file key which age has drawn.
+type keyWitness struct {
+	*age.HybridRecipient
+	key FileKey
+}
+
+func (r *keyWitness) WrapWithLabels(key []byte) ([]*age.Stanza, []string, error) {
+	r.key = FileKey(key)
+	return r.HybridRecipient.WrapWithLabels(key)
 }
 
 // PayloadKey returns the secret that opens the pieces of this section.

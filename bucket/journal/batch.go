@@ -97,14 +97,10 @@ type Sealing struct {
 }
 
 // seal returns the sealed section in a Buffer with room for spare more bytes, and lets go of the plaintext.
-func (b *Batch) seal(cfg *Config, key *nextKey, spare int) ([]byte, error) {
+func (b *Batch) seal(cfg *Config, spare int) ([]byte, error) {
 	to := cfg.Recipient()
-	blank, err := key.take(to)
-	if err != nil {
-		return nil, err
-	}
 	buf := bytes.NewBuffer(Buffer(int(b.sealed) + spare)[:0])
-	w, err := blank.Begin(buf, b.plainSize())
+	w, err := seal.NewSectionWriter(buf, b.plainSize(), to)
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ type Config struct {
 	Seating Seating
 	Holders Holders
 	Keys    seal.Keys
-	// Recipient is asked for each record, and between them.
+	// Recipient is asked for each record.
 	Recipient func() seal.Recipient
 	// Sealed, unless it is nil, is told of each record before it is sent. It is quick.
 	Sealed func(Sealing)
@@ -72,7 +72,6 @@ type Writer struct {
 	lease   atomic.Pointer[time.Time] // until when no successor can have written
 	refusal atomic.Pointer[error]     // changed under mu
 	needs   atomic.Int64              // changed under mu
-	nextKey nextKey                   // the sealer's
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed and replaced when a wait may have ended
@@ -292,17 +291,7 @@ func (w *Writer) sealBatches(ctx context.Context) {
 			prev = b.end.Prev
 			w.send(b, rows)
 		}
-		if w.isIdle() { // sooner, this would take a core from the appends
-			w.nextKey.prepare(w.cfg.Recipient())
-		}
 	}
-}
-
-// isIdle reports whether no record is on its way.
-func (w *Writer) isIdle() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return len(w.flight) == 0
 }
 
 // cut takes the batch if its time has come.
@@ -335,7 +324,7 @@ func (w *Writer) cut() *Batch {
 // encode returns what each holder appends, in Buffers.
 func (w *Writer) encode(b *Batch, prev [32]byte) ([][]byte, error) {
 	code := b.log.Code
-	sealed, err := b.seal(&w.cfg, &w.nextKey, code.K)
+	sealed, err := b.seal(&w.cfg, code.K)
 	if err != nil {
 		return nil, err
 	}
