@@ -146,7 +146,8 @@ func emptyFiles(dir string) error {
 	})
 	const atOnce = 16 // each may wait for the disk to discard its blocks
 	failures := fan.Map(files, atOnce, func(path string) error {
-		if os.Truncate(path, 0) == nil {
+		err := os.Truncate(path, 0)
+		if err == nil || errors.Is(err, fs.ErrNotExist) { // a program that is ending may have removed it
 			return nil
 		}
 		return os.Remove(path) // it is read-only
