@@ -7,7 +7,7 @@ import (
 )
 
 // Number is that of the newest release in CHANGELOG.md.
-const Number = "1.6.0"
+const Number = "1.7.0"
 
 const (
 	module       = "holdfast"
