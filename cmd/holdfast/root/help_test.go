@@ -85,7 +85,7 @@ func TestTopicsHideNoCommand(t *testing.T) {
 func TestUnknownWordsNameTheRightCommand(t *testing.T) {
 	for line, want := range map[string]string{
 		"delete": "forget", "verify": "check", "prune": "compact", "init": "setup", "admit": "network",
-		"help delete": "forget", "help no-such-topic": "alarms", "help vault papr": "paper",
+		"help delete": "forget", "help exclude": "config", "help no-such-topic": "alarms", "help vault papr": "paper",
 	} {
 		a, out, errs := clitest.New()
 		if code := Execute(t.Context(), strings.Fields(line), a); code != 64 || out.Len() > 0 || !strings.Contains(errs.String(), want) {

@@ -31,7 +31,7 @@ var topics = []topic{
 		},
 	},
 	{
-		names: []string{"kit", "words", "phrase"},
+		names: []string{"kit", "words", "phrase", "stolen"},
 		about: "The recovery kit is a page with 24 secret words. It opens the vault on any machine, and holdfast keeps no other copy. Print it, and keep it in another building.",
 		wishes: []wish{
 			{"print the kit again, with today's addresses", "holdfast vault paper --phrase-file KIT"},
@@ -43,7 +43,7 @@ var topics = []topic{
 		},
 	},
 	{
-		names: []string{"restoring"},
+		names: []string{"restoring", "deleted"},
 		about: "A restore writes the files of a snapshot into a folder. It asks before it replaces a file that you have changed.",
 		wishes: []wish{
 			{"restore the newest backup", "holdfast restore latest --target DIR"},
@@ -59,30 +59,48 @@ var topics = []topic{
 		},
 	},
 	{
-		names: []string{"space", "capacity"},
+		names: []string{"space", "capacity", "disk", "disks"},
 		about: "Data takes space for as long as any snapshot has it. A deletion waits, and then goes to the trash, before its space is free.",
 		wishes: []wish{
 			{"see how much space is left", "holdfast status"},
 			{"see what takes the space", "holdfast stats"},
 			{"delete old snapshots", "holdfast forget --keep-daily 14 --keep-monthly 12"},
+			{"leave a file out of future backups", "holdfast config change JOB --add-exclude PATTERN"},
 			{"take a large file out of all snapshots", "holdfast rewrite --exclude PATTERN"},
 			{"free what deleted snapshots still take", "holdfast compact --apply"},
 			{"empty the trash of your own disks now", "holdfast store free --phrase-file KIT"},
 			{"add a disk to your own", "holdfast store add DIR"},
+			{"replace a dead disk of your own", "holdfast store replace OLD NEW --phrase-file KIT"},
 			{"add a disk to your node", "holdfast node volume add PATH --size 4TB"},
 		},
 	},
 	{
-		names: []string{"services", "service", "timers"},
+		names: []string{"services", "service", "timers", "pause"},
 		about: "Timers and services are installed in systemd, launchd, the Task Scheduler or cron. They go on after a reboot.",
 		wishes: []wish{
 			{"see this machine's timers, and when they have run", "holdfast schedule list"},
 			{"run the backup jobs at their times", "holdfast schedule install"},
-			{"stop the scheduled backups", "holdfast schedule remove"},
+			{"pause the scheduled backups, until you install them again", "holdfast schedule remove --all"},
 			{"test restores regularly", "holdfast drill install"},
 			{"run a node in the background", "holdfast node service install"},
 			{"run the S3 endpoint in the background", "holdfast s3 service install"},
 			{"run the IPFS endpoint in the background", "holdfast ipfs service install"},
+			{"announce that your node will be down", "holdfast node pause --until 2026-12-10"},
+		},
+	},
+	{
+		names: []string{"uninstalling", "uninstall"},
+		about: "First make sure that you have the recovery kit. Run the lines that apply, in this order, and then delete the program. Your backups stay.",
+		wishes: []wish{
+			{"end the scheduled backups", "holdfast schedule remove --all"},
+			{"end a vault's weekly test of restoring", "holdfast drill remove"},
+			{"stop watching a vault", "holdfast watch remove"},
+			{"remove the S3 endpoint's service", "holdfast s3 service remove"},
+			{"remove the IPFS endpoint's service", "holdfast ipfs service remove"},
+			{"stop keeping a friend's copy, once you have told your friend", "holdfast offsite keep --stop"},
+			{"hand over what your node keeps for others", "holdfast node leave"},
+			{"remove the node's service, once it has left", "holdfast node service remove"},
+			{"stop the store on your own disks", "holdfast store stop --remove-service"},
 		},
 	},
 }

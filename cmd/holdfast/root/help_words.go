@@ -23,6 +23,7 @@ func usualWords(command string) string {
 		"stats":     "du df size usage",
 		"status":    "info health",
 		"watch":     "alarms alerts notify monitor",
+		"config":    "exclude ignore settings",
 		"schedule":  "cron timer",
 		"offsite":   "replicate mirror remote",
 		"vault":     "passwd password key kit repository",
