@@ -129,7 +129,7 @@ func benchCommand(a *cli.App) *cobra.Command {
 // parseBench checks the flags, and completes the configuration with those that are text.
 func parseBench(config *bench.Config, size, lineSize string, only []string) (err error) {
 	if config.Runs < 1 {
-		return exit.Usagef("--runs: at least 1")
+		return exit.BadValuef("runs", "at least 1")
 	}
 	if config.Size, err = cli.ParseSize(size); err != nil {
 		return err

@@ -23,7 +23,7 @@ func exactPaths(a *cli.App, f backupflags.ResticFlags) (paths []string, err erro
 		if i < len(f.Verbatim) {
 			text, end = strings.ReplaceAll(typed.Decode(p), "\r\n", "\n"), '\n'
 		} else if text != "" && !strings.HasSuffix(text, "\x00") {
-			return nil, exit.Usagef("--files-from-raw: %s does not end with a zero byte, and may be cut off", name)
+			return nil, exit.BadValuef("files-from-raw", "%s does not end with a zero byte, and may be cut off", name)
 		}
 		more := strings.FieldsFunc(text, func(r rune) bool { return r == end })
 		if len(more) == 0 {

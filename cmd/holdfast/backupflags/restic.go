@@ -54,7 +54,7 @@ func (f *ResticFlags) Apply(o *archiver.Options) error {
 	}
 	most, err := typed.ParseSize(f.largerThan)
 	if err != nil {
-		return exit.Usagef("--exclude-larger-than: %w", err)
+		return exit.BadValue("exclude-larger-than", err)
 	}
 	o.ExcludesReason = "--exclude-larger-than"
 	o.Excludes = append(o.Excludes, func(_ string, n *snapshot.Node) bool { return n.Type == snapshot.File && n.Size > int64(most) })

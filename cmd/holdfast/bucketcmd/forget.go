@@ -114,7 +114,7 @@ func forgetBefore(f bucketpast.Forgetting, older string, now time.Time) (before 
 		return before, exit.BadValue("older-than", err)
 	}
 	if before.After(now.Add(time.Second)) {
-		return before, exit.Usagef("--older-than: %s is not over yet", typed.FormatTime(before))
+		return before, exit.BadValuef("older-than", "%s is not over yet", typed.FormatTime(before))
 	}
 	return before, nil
 }

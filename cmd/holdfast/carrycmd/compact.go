@@ -45,7 +45,7 @@ func CompactCommand(a *cli.App) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			part, err := typed.ParsePercent(maxUnused)
 			if err != nil || part < compact.LeastUnused {
-				return exit.Usagef("--max-unused: %q is not a percentage from %.0f%% to 100%%", maxUnused, 100*compact.LeastUnused)
+				return exit.BadValuef("max-unused", "%q is not a percentage from %.0f%% to 100%%", maxUnused, 100*compact.LeastUnused)
 			}
 			if len(f.Reason) > ledger.MaxReason {
 				return exit.Usagef("--reason is too long: at most %d bytes", ledger.MaxReason)

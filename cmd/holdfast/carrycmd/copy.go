@@ -102,7 +102,7 @@ func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
 	}
 	plan, err := carry.PlanCopy(ctx, from, to, f.Selection)
 	if errors.Is(err, carry.ErrSameVault) {
-		return exit.Usagef("--to: %w", err)
+		return exit.BadValue("to", err)
 	}
 	if err != nil {
 		return err

@@ -87,7 +87,7 @@ func (c bucketCopy) run(ctx context.Context, from *vault.Session) (r bucketcopy.
 
 func (c bucketCopy) checkDestination(from, to *vault.Session) error {
 	if from.Replica.Vault() == to.Replica.Vault() {
-		return exit.Usagef("--to: %w", carry.ErrSameVault)
+		return exit.BadValue("to", carry.ErrSameVault)
 	}
 	limit := func(s *vault.Session) time.Duration {
 		return time.Duration(s.Replica.Charter().StrictHolds) * time.Second

@@ -21,6 +21,11 @@ func (e inputError) Unwrap() error { return e.error }
 // BadValue is the mistake in the value of a flag.
 func BadValue(flag string, reason error) error { return UsageError(InFlag(flag, reason)) }
 
+// BadValuef is BadValue with a formatted reason.
+func BadValuef(flag, format string, args ...any) error {
+	return BadValue(flag, fmt.Errorf(format, args...))
+}
+
 // InFlag is BadValue for a reason that has its own exit code and hint.
 func InFlag(flag string, reason error) error {
 	return inputError{fmt.Errorf("--%s: %w", flag, reason), &messages.BadInput{Flags: []string{flag}, Reason: reason.Error()}}

@@ -35,7 +35,7 @@ func (k *keeping) makeOffer(ctx context.Context) error {
 		return exit.BadValue("offer", err)
 	}
 	if offer < leastOffer {
-		return exit.Usagef("--offer: %s is less than 1MB; write a size with its unit, such as 500GB", k.offer)
+		return exit.BadValuef("offer", "%s is less than 1MB; write a size with its unit, such as 500GB", k.offer)
 	}
 	s, err := k.offerSpace(offer)
 	if err != nil {

@@ -38,7 +38,7 @@ func (c *Copy) readCallAt(text string) error {
 	}
 	at, err := reach.ParseEndpoint(text)
 	if err != nil {
-		return exit.Usagef("--call-at: %w", err)
+		return exit.BadValue("call-at", err)
 	}
 	if !c.Address.IsFriend() {
 		return exit.Usagef("--call-at is for a copy at a friend")

@@ -72,7 +72,7 @@ func (c *Copy) read(f Flags, vault ident.CID) (err error) {
 		return err
 	}
 	if c.AsOf, err = typed.ParsePast(f.AsOf, c.app.Clock()); err != nil {
-		return exit.Usagef("--as-of: %w", err)
+		return exit.BadValue("as-of", err)
 	}
 	return nil
 }

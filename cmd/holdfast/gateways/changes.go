@@ -16,15 +16,15 @@ import (
 func ReadChoice(since, until string, keys []string, now time.Time) (c changes.Choice, err error) {
 	c = changes.Choice{Keys: keys, Until: now.Truncate(time.Second).Add(time.Second - 1)}
 	if c.Since, _, err = typed.ParsePeriod(since, now); err != nil {
-		return c, exit.Usagef("--since: %w", err)
+		return c, exit.BadValue("since", err)
 	}
 	if c.Since.After(c.Until) {
-		return c, exit.Usagef("--since: %s is in the future", typed.FormatTime(c.Since))
+		return c, exit.BadValuef("since", "%s is in the future", typed.FormatTime(c.Since))
 	}
 	if until != "" {
 		_, end, err := typed.ParsePeriod(until, now)
 		if err != nil {
-			return c, exit.Usagef("--until: %w", err)
+			return c, exit.BadValue("until", err)
 		}
 		if end.Before(c.Until) {
 			c.Until = end

@@ -33,7 +33,7 @@ func guardianAccept(a *cli.App) *cobra.Command {
 		Example: "  holdfast guardian accept hfinv1...",
 		RunE: func(c *cobra.Command, args []string) error {
 			if address = typed.Plain(address); address != "" && mailrpc.CheckAddress(address) != nil {
-				return exit.Usagef("--mail: %w", mailrpc.CheckAddress(address))
+				return exit.BadValue("mail", mailrpc.CheckAddress(address))
 			}
 			m, err := guarding.Machine(a)
 			if err != nil {

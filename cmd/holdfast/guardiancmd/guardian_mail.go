@@ -98,7 +98,7 @@ func noteMail(key guardian.Key, address, wanted string) (mailrpc.Address, error)
 	locale, _, _ := strings.Cut(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG")), ".")
 	tag, err := mailer.Language(cmp.Or(wanted, old.Language, locale))
 	if err != nil && wanted != "" {
-		return mailrpc.Address{}, exit.Usagef("--language: %w", err)
+		return mailrpc.Address{}, exit.BadValue("language", err)
 	}
 	return store.SetMail(key, address, cmp.Or(tag, language.English), time.Now())
 }

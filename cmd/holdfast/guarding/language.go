@@ -18,7 +18,7 @@ func LanguageFlag(fl *pflag.FlagSet, tag *string) {
 func LanguageOf(tag string) (paper.Language, error) {
 	l, err := paper.LoadLanguage(cmp.Or(tag, paper.English))
 	if errors.Is(err, paper.ErrLanguage) {
-		err = exit.Usagef("--language: %w", err)
+		err = exit.BadValue("language", err)
 	}
 	return l, err
 }

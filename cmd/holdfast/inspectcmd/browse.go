@@ -32,7 +32,7 @@ func BrowseCommand(a *cli.App) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			server, err := browse.Listen(c.Context(), address)
 			if errors.Is(err, browse.ErrAddress) {
-				return exit.Usagef("--listen: %w; from another machine, use ssh -L", err)
+				return exit.BadValuef("listen", "%w; from another machine, use ssh -L", err)
 			}
 			if err != nil {
 				return exit.WithHint(err, exit.Failed, "choose another port, or leave out --listen to get a free one")

@@ -69,7 +69,7 @@ func (f *bucketFlags) read(a *cli.App, c *cobra.Command) error {
 	case f.below != "" && !bucket.ValidKey(f.below):
 		return exit.Usagef("a key or prefix has at most 1,024 bytes of UTF-8")
 	case c.Flags().Changed("by") && !slices.Contains(f.groupings, f.by):
-		return exit.Usagef("--by: %q is not one of: %s", f.by, strings.Join(f.groupings, ", "))
+		return exit.BadValuef("by", "%q is not one of: %s", f.by, strings.Join(f.groupings, ", "))
 	case f.depth < 0 || deep && f.by != "prefix":
 		return exit.Usagef("--depth takes a number from 0 on, and only with --by prefix")
 	case f.csv && a.JSON:

@@ -43,7 +43,7 @@ func DumpCommand(a *cli.App) *cobra.Command {
 			case a.JSON && !a.LikeRestic():
 				return exit.Usagef("--json cannot be used with dump, which writes raw data; use holdfast restore SNAP:PATH --target DIR")
 			case f.archive != "tar" && f.archive != "zip":
-				return exit.Usagef("--archive: %q is not tar or zip", f.archive)
+				return exit.BadValuef("archive", "%q is not tar or zip", f.archive)
 			case f.target == "" && cli.Terminal(a.Out) && !a.LikeRestic():
 				return errTerminal()
 			case len(args) == 2 && strings.TrimSpace(args[1]) == "":

@@ -48,7 +48,7 @@ func LsCommand(a *cli.App, remains snaps.Remains) *cobra.Command {
 				return err
 			}
 			if f.order, err = past.ParseOrder(f.sort); err != nil {
-				return exit.Usagef("--sort: %w", err)
+				return exit.BadValue("sort", err)
 			}
 			if f.ncdu && (a.JSON || f.tree) {
 				return exit.Usagef("--ncdu cannot be used with --json or --tree")

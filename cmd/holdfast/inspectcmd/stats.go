@@ -38,7 +38,7 @@ func StatsCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast stats --since 30d\n  holdfast stats latest --mode raw-data",
 		RunE: func(c *cobra.Command, args []string) error {
 			if !slices.Contains(modes, f.mode) {
-				return exit.Usagef("--mode: %q is not one of %s", f.mode, strings.Join(modes, ", "))
+				return exit.BadValuef("mode", "%q is not one of %s", f.mode, strings.Join(modes, ", "))
 			}
 			if f.depth < 0 || f.top < 0 {
 				return exit.Usagef("--depth and --top cannot be negative")

@@ -80,11 +80,11 @@ func serveUI(ctx context.Context, a *cli.App, f uiFlags) error {
 	cfg.UnmountedBy = a.UnmountedBy
 	server, err := web.New(cfg)
 	if err != nil {
-		return exit.Usagef("--language: %w", err)
+		return exit.BadValue("language", err)
 	}
 	l, err := webpage.Listen(ctx, f.address)
 	if errors.Is(err, webpage.ErrAddress) {
-		return exit.Usagef("--listen: %w; from another machine, use ssh -L", err)
+		return exit.BadValuef("listen", "%w; from another machine, use ssh -L", err)
 	}
 	if err != nil {
 		return exit.WithHint(err, exit.Failed, "choose another port, or leave out --listen to get a free one")

@@ -123,7 +123,7 @@ func (ch *jobChange) read(c *cobra.Command) error {
 	for _, text := range splitRules(ch.keep) {
 		rule, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return exit.Usagef("--keep: %q is not a rule with its value, such as daily=7", text)
+			return exit.BadValuef("keep", "%q is not a rule with its value, such as daily=7", text)
 		}
 		ch.Keep[typed.Plain(rule)] = typed.Plain(value)
 	}

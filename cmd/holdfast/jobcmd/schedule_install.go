@@ -38,7 +38,7 @@ func (w Work) scheduleInstall(a *cli.App) *cobra.Command {
 		Example: "  holdfast schedule install\n  holdfast schedule install shop --scheduler cron --dry-run",
 		RunE: withJobs(a, func(c *cobra.Command, book jobs.Book, all []jobs.Job) error {
 			if f.Scheduler != noScheduler && f.Choose(c.Context()) != nil {
-				return exit.Usagef("--scheduler: %q is not systemd, cron, launchd, windows or none", string(f.Scheduler))
+				return exit.BadValuef("scheduler", "%q is not systemd, cron, launchd, windows or none", string(f.Scheduler))
 			}
 			if a.Vault != "" || c.Flags().Changed("retry-lock") {
 				return exit.Usagef("a timer takes its settings from the file; set vault and retry-lock there")

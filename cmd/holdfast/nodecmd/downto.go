@@ -39,7 +39,7 @@ func (p drainDownTo) Run(ctx context.Context, size string) (err error) {
 		return err
 	}
 	if p.size > 0 && !strings.ContainsFunc(size, unicode.IsLetter) {
-		return exit.Usagef("--down-to: %s has no unit; write a size such as 3TB", size)
+		return exit.BadValuef("down-to", "%s has no unit; write a size such as 3TB", size)
 	}
 	if err := thisnode.NeedDir(p.Dir); err != nil {
 		return err

@@ -126,7 +126,7 @@ func (m *moveFlags) fitAddresses(a *cli.App, c *nodeconfig.Config) (err error) {
 		return exit.UsageError(err)
 	}
 	if !slices.Equal(relocate.FitListen(m.listen), m.listen) {
-		return exit.Usagef("--listen: this machine cannot listen on %s", strings.Join(m.listen, ", "))
+		return exit.BadValuef("listen", "this machine cannot listen on %s", strings.Join(m.listen, ", "))
 	}
 	return nil
 }

@@ -43,14 +43,14 @@ func (m *moveFlags) target() (t moveTarget, err error) {
 	case filepath.VolumeName(m.to) != "", strings.ContainsAny(host, `/\`), strings.HasPrefix(host, "."):
 		t.dir = cli.Absolute(m.to)
 	case host == "" || strings.HasPrefix(host, "-") || strings.ContainsAny(host, " \t\n"):
-		return t, exit.Usagef("--to: %q is not HOST, HOST:FOLDER or a folder's path", m.to)
+		return t, exit.BadValuef("to", "%q is not HOST, HOST:FOLDER or a folder's path", m.to)
 	default:
 		t.host, t.dir = host, strings.TrimPrefix(dir, "~/") // ssh begins in the user's home
 	}
 	for _, v := range m.volumes {
 		name, path, _ := strings.Cut(v, "=")
 		if path == "" {
-			return t, exit.Usagef("--volume: %q is not NAME=PATH", v)
+			return t, exit.BadValuef("volume", "%q is not NAME=PATH", v)
 		}
 		if t.host == "" {
 			path = cli.Absolute(path)

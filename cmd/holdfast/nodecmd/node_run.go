@@ -55,7 +55,7 @@ func nodeRun(a *cli.App) *cobra.Command {
 func Logger(a *cli.App, level string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, exit.Usagef("--log-level: %q is not one of debug, info, warn, error", level)
+		return nil, exit.BadValuef("log-level", "%q is not one of debug, info, warn, error", level)
 	}
 	return visible.NewLog(a.Err, !cli.Terminal(a.Err), l), nil
 }

@@ -183,9 +183,9 @@ func parseOffer(size string) (int64, error) {
 	case err != nil:
 		return 0, err
 	case n < nodeconfig.MinCapacity:
-		return 0, exit.Usagef("--size: %s is too small; the minimum is %s", size, prose.FormatSize(nodeconfig.MinCapacity))
+		return 0, exit.BadValuef("size", "%s is too small; the minimum is %s", size, prose.FormatSize(nodeconfig.MinCapacity))
 	case n > nodeconfig.MaxCapacity:
-		return 0, exit.Usagef("--size: %s is too large; the maximum is %s", size, prose.FormatSize(nodeconfig.MaxCapacity))
+		return 0, exit.BadValuef("size", "%s is too large; the maximum is %s", size, prose.FormatSize(nodeconfig.MaxCapacity))
 	}
 	return n, nil
 }

@@ -47,7 +47,7 @@ func (f *recoverFlags) readLines(a *cli.App) error {
 			return guarding.Explain(fmt.Errorf("--guardian, number %d: %w", i+1, err), askGuardianAgain())
 		}
 		if slices.ContainsFunc(f.lines, func(old invitation.Envelope) bool { return slices.Equal(old.Contents, e.Contents) }) {
-			return exit.Usagef("--guardian: the same line is given twice")
+			return exit.BadValuef("guardian", "the same line is given twice")
 		}
 		f.lines = append(f.lines, e)
 	}

@@ -34,7 +34,7 @@ func (f *offlineFlags) checkBucket() (err error) {
 	case f.bucket != "" && f.snapshot != "":
 		return exit.Usagef("--bucket cannot be used with --snapshot")
 	case f.bucket != "" && !bucket.ValidName(f.bucket) && !bucket.Internal(f.bucket):
-		return exit.Usagef("--bucket: %q is not the name of a bucket; --list shows them", f.bucket)
+		return exit.BadValuef("bucket", "%q is not the name of a bucket; --list shows them", f.bucket)
 	case f.at == "":
 		return nil
 	case f.bucket == "" && !f.list:

@@ -66,7 +66,7 @@ func (f holdFlags) end(args []string, now time.Time) (time.Time, error) {
 	until, err := typed.ParseLeast(f.until, now)
 	switch {
 	case err != nil:
-		return until, exit.Usagef("--until: %w", err)
+		return until, exit.BadValue("until", err)
 	case !until.After(now):
 		return until, exit.Usagef("--until %s is not in the future", f.until)
 	case until.After(now.Add(longestHold)):

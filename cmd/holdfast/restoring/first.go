@@ -20,7 +20,7 @@ func (f *Flags) readFirst() error {
 		}
 		m, err := restore.Patterns([]string{p})
 		if err != nil {
-			return exit.Usagef("--first: %w", err)
+			return exit.BadValue("first", err)
 		}
 		f.passes = append(f.passes, m)
 	}

@@ -71,7 +71,7 @@ func newReport(a *cli.App, f Flags) *report {
 
 func (r *report) begin() error {
 	if err := r.file.Begin(); err != nil {
-		return exit.Usagef("--report: %w", err)
+		return exit.BadValue("report", err)
 	}
 	return r.named.Check()
 }
@@ -87,7 +87,7 @@ func (r *report) start() error {
 		return r.refused
 	}
 	if err := r.file.Start(); err != nil {
-		return exit.Usagef("--report: %w", err)
+		return exit.BadValue("report", err)
 	}
 	if len(r.earlier) > 0 {
 		r.nameSnapshots(r.earlier)

@@ -142,7 +142,7 @@ func (f *Flags) Read(arg string) error {
 	var err error
 	if f.HasOverwrite() {
 		if o.Overwrite, err = restorer.ParseOverwrite(*f.overwrite); err != nil {
-			return exit.UsageError(err)
+			return exit.UsageError(exit.AboutInput(err, "overwrite"))
 		}
 	}
 	if o.Include, err = restore.Patterns(f.include, f.moreInclude.folded...); err == nil {

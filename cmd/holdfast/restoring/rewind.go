@@ -40,7 +40,7 @@ func (f *Flags) setTime(now time.Time) (err error) {
 		return nil
 	}
 	if f.filter.At, err = typed.ParsePast(f.at, now); err != nil {
-		return exit.Usagef("--at: %w", err)
+		return exit.BadValue("at", err)
 	}
 	return nil
 }

@@ -149,10 +149,10 @@ func vaultFromRepo(a *cli.App, repo, file string) error {
 	if file != "" {
 		p, err := typed.ReadFile(file, cli.MaxTyped)
 		if err != nil {
-			return exit.Usagef("--repository-file: %w", err)
+			return exit.BadValue("repository-file", err)
 		}
 		if repo = strings.TrimSpace(typed.Text(p)); repo == "" {
-			return exit.Usagef("--repository-file: %s is empty", file)
+			return exit.BadValuef("repository-file", "%s is empty", file)
 		}
 	}
 	if strings.ContainsAny(repo, `/\:`) { // not shown: a URL may hold a password

@@ -6,10 +6,12 @@ import (
 	"os/user"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
 	"holdfast/cmd/holdfast/cli"
+	"holdfast/cmd/holdfast/clitest"
 )
 
 // Once -q silences progress, twice the results of a job as well; a list that was asked for is
@@ -75,5 +77,20 @@ func TestHomeOfTheUser(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", "relative")
 	if h, err := cli.Home(); err != nil || h.Cache != filepath.Join(h.Dir, "cache") {
 		t.Errorf("without a cache folder it is %s: %v", h.Cache, err)
+	}
+}
+
+func TestABadValueNamesItsFlagInJSON(t *testing.T) {
+	t.Setenv(cli.EnvHome, t.TempDir())
+	for flag, line := range map[string]string{
+		"overwrite":        "restore latest --target out --overwrite bogus",
+		"archive":          "dump latest / --archive bogus",
+		"read-data-subset": "check --read-data-subset bogus",
+	} {
+		a, _, errs := clitest.New()
+		code := Execute(t.Context(), strings.Fields(line+" --json"), a)
+		if code != 64 || !strings.Contains(errs.String(), `"input":{"flags":["`+flag+`"]`) {
+			t.Errorf("%s: exit code %d, %s", line, code, errs)
+		}
 	}
 }

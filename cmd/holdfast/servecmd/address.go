@@ -36,7 +36,7 @@ func (f addressFlags) address() (at gateway.Address, err error) {
 	at = gateway.Address{Listen: f.listen, CertFile: cli.Absolute(f.cert), KeyFile: cli.Absolute(f.key), AllowPlain: f.plain}
 	for _, d := range f.domains {
 		if d = strings.ToLower(d); !hostName().MatchString(d) {
-			return at, exit.Usagef("--domain: %q is not a host name without scheme and port, such as s3.example.com", d)
+			return at, exit.BadValuef("domain", "%q is not a host name without scheme and port, such as s3.example.com", d)
 		}
 		at.Domains = append(at.Domains, d)
 	}

@@ -77,7 +77,7 @@ func (f derivation) deriver(a *cli.App, name string, places []string) (*deriver,
 	actions, err := accesskeys.ParseActions(f.allow)
 	switch {
 	case err != nil || actions&accesskeys.Admin != 0 && actions != accesskeys.All:
-		return nil, exit.Usagef("--allow: %.60q must be actions among read, list, write and delete, such as read,list", f.allow)
+		return nil, exit.BadValuef("allow", "%.60q must be actions among read, list, write and delete, such as read,list", f.allow)
 	case f.life <= 0:
 		return nil, exit.Usagef("--for must say how long the keys work, such as --for 90d")
 	case (f.prefixes == "") == (len(places) == 0):

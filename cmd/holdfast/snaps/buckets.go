@@ -70,7 +70,7 @@ func (b BucketFlags) Check(f catalog.Filter) error {
 func (b BucketFlags) time(now time.Time) (at time.Time, err error) {
 	if b.At != "" {
 		if at, err = typed.ParsePast(b.At, now); err != nil {
-			err = exit.Usagef("--at: %w", err)
+			err = exit.BadValue("at", err)
 		}
 	}
 	return at, err

@@ -33,7 +33,7 @@ func ParseVersions(text, name, at string) (buckettree.Which, error) {
 	}
 	which, err := buckettree.ParseWhich(text)
 	if err != nil {
-		return "", exit.Usagef("--versions: %w", err)
+		return "", exit.BadValue("versions", err)
 	}
 	return which, nil
 }

@@ -64,7 +64,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 			}
 			if subset != "" {
 				if err := o.SetSubset(subset); err != nil {
-					return exit.Usagef("--read-data-subset: %w", err)
+					return exit.BadValue("read-data-subset", err)
 				}
 				if all && o.ReadData < 1 {
 					a.Warn("--read-data-subset overrides --read-data: only %s of the data is read; leave it out to read everything", subset)

@@ -58,7 +58,7 @@ func verifyReceipt(a *cli.App, path string, f verifyFlags) error {
 	if f.vault != "" {
 		id, err := ident.ParseCID(f.vault)
 		if err != nil {
-			return exit.Usagef("--vault: %w", err)
+			return exit.BadValue("vault", err)
 		}
 		if id != shown.Chain.ID() {
 			return fmt.Errorf("%w: it belongs to vault %s", devices.ErrMismatch, shown.Chain.ID())

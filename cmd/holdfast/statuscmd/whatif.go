@@ -57,7 +57,7 @@ func parsePartiesToLose(a *cli.App, lose []string) ([]status.Party, error) {
 	for _, text := range lose {
 		p, err := status.ParseParty(text)
 		if err != nil {
-			return nil, exit.Usagef("--lose: %w", err)
+			return nil, exit.BadValue("lose", err)
 		}
 		if !slices.Contains(parties, p) {
 			parties = append(parties, p)

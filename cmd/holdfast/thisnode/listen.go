@@ -23,7 +23,7 @@ func Multiaddrs(listen []string) (all []string, _ error) {
 		}
 		at, err := reach.ParseListen(text)
 		if err != nil {
-			return nil, exit.Usagef("--listen: %.80q is not an address such as 0.0.0.0:%[2]d or /ip4/0.0.0.0/tcp/%[2]d", text, nodeconfig.DefaultPort)
+			return nil, exit.BadValuef("listen", "%.80q is not an address such as 0.0.0.0:%[2]d or /ip4/0.0.0.0/tcp/%[2]d", text, nodeconfig.DefaultPort)
 		}
 		if _, notIP := netip.ParseAddr(text); notIP == nil {
 			at = netip.AddrPortFrom(at.Addr(), nodeconfig.DefaultPort)

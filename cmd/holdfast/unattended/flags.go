@@ -48,7 +48,7 @@ func (f *Flags) Choose(ctx context.Context) error {
 		f.Scheduler = timer.Usual(ctx, f.User)
 	}
 	if !f.Scheduler.Valid() {
-		return exit.Usagef("--scheduler: %q is not %s", string(f.Scheduler), Schedulers)
+		return exit.BadValuef("scheduler", "%q is not %s", string(f.Scheduler), Schedulers)
 	}
 	return nil
 }

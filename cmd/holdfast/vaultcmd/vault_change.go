@@ -352,7 +352,7 @@ func (f ChangeFlags) operators(c *charters.Change, find func(ref string) (ident.
 	for _, pair := range f.replace {
 		old, other, ok := strings.Cut(pair, "=")
 		if !ok {
-			return exit.Usagef("--replace: %q is not OLD=NEW", pair)
+			return exit.BadValuef("replace", "%q is not OLD=NEW", pair)
 		}
 		from, err := find(old)
 		if err != nil {

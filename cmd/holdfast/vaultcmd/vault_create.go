@@ -118,7 +118,7 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 		}
 	}
 	if c.Rights, err = ledger.ParseRights(f.rights); err != nil || !c.Rights.CanAppend() {
-		return c, exit.Usagef("--rights: %q is not append, gateway or full", f.rights)
+		return c, exit.BadValuef("rights", "%q is not append, gateway or full", f.rights)
 	}
 	if c.Retention, err = cli.ParseSpan(f.retention); err != nil {
 		return c, err

@@ -25,7 +25,7 @@ func vaultPointer(a *cli.App) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			name, err := pointer.ParsePlace(dns)
 			if dns != "" && (err != nil || !name.IsDNS()) {
-				return exit.Usagef("--dns: %.80q is not a DNS name, such as holdfast.example.com", dns)
+				return exit.BadValuef("dns", "%.80q is not a DNS name, such as holdfast.example.com", dns)
 			}
 			p, err := signPointer(c.Context(), a, phrase, addresses)
 			if err != nil {

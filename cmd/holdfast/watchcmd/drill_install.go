@@ -61,7 +61,7 @@ func drillInstall(a *cli.App) *cobra.Command {
 			}
 			for _, path := range f.filter.Paths {
 				if !strings.HasPrefix(path, "/") && !filepath.IsAbs(path) {
-					return exit.Usagef("--path: %q must begin with a slash: the timer runs in another folder", path)
+					return exit.BadValuef("path", "%q must begin with a slash: the timer runs in another folder", path)
 				}
 			}
 			if err := with.Choose(c.Context()); err != nil {
