@@ -87,7 +87,7 @@ func (c Choice) named() (nodes []ident.PublicKey, _ error) {
 	operators := map[ident.PublicKey]bool{}
 	for _, n := range c.Nodes {
 		cert := n.Certificate
-		if slices.Contains([]string{cert.Name, cert.Operator.Short(), cert.Operator.String()}, ref) {
+		if slices.Contains([]string{cert.Name, cert.Operator.Short(), cert.Operator.String(), cert.Server().Fingerprint()}, ref) {
 			operators[cert.Operator] = true
 			nodes = append(nodes, cert.Node)
 		}

@@ -62,7 +62,7 @@ func TestTwoChainsNeedACurrentOperator(t *testing.T) {
 				t.Errorf("it lists: %s", all)
 			}
 		}
-		for _, ref := range []string{"op-b", nodes[1].Certificate.Operator.Short()} {
+		for _, ref := range []string{"op-b", nodes[1].Certificate.Operator.Short(), nodes[1].Certificate.Server().Fingerprint()} {
 			f.options.CurrentOperator = ref
 			if chain, _, err := f.Newest(t.Context(), truth.ID(), nodes); err != nil || chain.Current().CID() != truth.Current().CID() {
 				t.Errorf("with the operator %q: %d charters, %v", ref, chain.Len(), err)
