@@ -242,8 +242,20 @@ func TestBackupBeginsAgainForANewKey(t *testing.T) {
 func TestBackupOfADeviceThatIsRevokedMeanwhileSaysSo(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()
+	for _, rights := range []ledger.Rights{ledger.Append, ledger.Full} {
+		revokeDuringBackup(t, rights)
+	}
+}
+
+func revokeDuringBackup(t *testing.T, rights ledger.Rights) {
+	t.Helper()
 	owner := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
-	s := begun(owner.Joined("till", devices.NewDevice{Rights: ledger.Append}))
+	s := begun(owner.Joined("till", devices.NewDevice{Rights: rights}))
+	s.Replica.Options.Warn = func(text string) {
+		if strings.Contains(text, "cannot send") {
+			t.Errorf("an operator is blamed: %s", text)
+		}
+	}
 	revoke := func() {
 		other := owner.Open()
 		defer other.Close()

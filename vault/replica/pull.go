@@ -63,7 +63,9 @@ func (rep *Replica) Pull(ctx context.Context, answers []poll.Answer[ledger.Heads
 				rep.forbidding++
 			}
 			answers[i].Err = fmt.Errorf("%w: %w", errUnproved, failed)
-			rep.Warn("%s lists entries that it cannot send, and is not counted: %v", a.Member.Name, failed)
+			if !errors.Is(err, ledger.ErrRevoked) { // members rightly refuse a revoked device
+				rep.Warn("%s lists entries that it cannot send, and is not counted: %v", a.Member.Name, failed)
+			}
 		}
 	}
 	return rep.StandingOf(answers), err
