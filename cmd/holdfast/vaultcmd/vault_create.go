@@ -68,7 +68,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return versionHint(runCreate(c.Context(), a, create, f))
+			return createHint(runCreate(c.Context(), a, create, f))
 		},
 	}
 	fl := c.Flags()

@@ -47,6 +47,14 @@ func versionHint(err error) error {
 	return err
 }
 
+// createHint is versionHint for a vault that does not exist yet, so that no operator can be replaced.
+func createHint(err error) error {
+	if errors.Is(err, charters.ErrOldProgram) {
+		return exit.WithHint(err, exit.Forbidden, "ask their operators to update holdfast, or run the same command with --absent-after 0")
+	}
+	return versionHint(err)
+}
+
 // waitHint says who must do what before a pending change passes.
 func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Changed) error {
 	if !errors.Is(err, charters.ErrWaits) {
