@@ -80,3 +80,22 @@ func TestAPathThatWasNeverBackedUpHasNoListOfDeletions(t *testing.T) {
 		s.Has(errs, "no backup since")
 	}
 }
+
+func TestAnEmptyListOfDeletionsNamesALinkInThePath(t *testing.T) {
+	s := shoptest.New(t)
+	s.Must(os.MkdirAll(s.Path("shop", "real"), 0o700))
+	for _, name := range []string{"stays", "goes"} {
+		s.Must(os.WriteFile(s.Path("shop", "real", name), []byte(name), 0o600))
+	}
+	s.Must(os.Symlink("real", s.Path("shop", "current")))
+	s.Run(0, "backup", s.Path("shop"))
+	s.Must(os.Remove(s.Path("shop", "real", "goes")))
+	s.Run(0, "backup", s.Path("shop"))
+	for _, below := range []string{"", "goes"} {
+		_, errs := s.Run(0, "find", "--deleted", s.Path("shop", "current", below))
+		s.Has(errs, "follows no link", "holdfast find --deleted "+s.Path("shop", "real", below))
+	}
+	if _, errs := s.Run(0, "find", "--deleted", s.Path("shop", "real", "stays")); strings.Contains(errs, "link") {
+		t.Errorf("a path without a link: %s", errs)
+	}
+}

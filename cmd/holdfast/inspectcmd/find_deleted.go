@@ -3,6 +3,7 @@ package inspectcmd
 import (
 	"cmp"
 	"context"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -75,24 +76,42 @@ func (q *inquiry) findDeleted(ctx context.Context, f findFlags) error {
 	return nil
 }
 
-// checkBackedUp fails if one of some paths is in no snapshot. An empty list would suggest that nothing is missing there.
+// checkBackedUp fails if one of some paths is in no snapshot, and warns if it leads through a link.
+// An empty list would suggest that nothing is missing there.
 func (q *inquiry) checkBackedUp(ctx context.Context, all []catalog.Snapshot, paths []string) error {
 	for _, path := range paths {
-		if !q.isInAny(ctx, all, path) {
+		version := q.newestVersion(ctx, all, path)
+		if version == nil {
 			return q.absent(path, len(all))
+		}
+		if real := leadsTo(version); real != path {
+			q.Warn("%s leads to %s, and find follows no link; to look there: %v",
+				cli.FileName(path), cli.FileName(real), remedy.Command{"find", "--deleted", snapshot.PatternOf(real)})
 		}
 	}
 	return nil
 }
 
-// isInAny reports whether a snapshot has a path. It begins with the newest, which usually has it.
-func (q *inquiry) isInAny(ctx context.Context, all []catalog.Snapshot, path string) bool {
+// newestVersion returns nil if no snapshot has a path. The newest snapshot usually has it.
+func (q *inquiry) newestVersion(ctx context.Context, all []catalog.Snapshot, path string) *past.Version {
 	for _, s := range slices.Backward(all) {
-		if len(q.reader.History(ctx, []catalog.Snapshot{s}, path, false)) > 0 {
-			return true
+		if versions := q.reader.History(ctx, []catalog.Snapshot{s}, path, false); len(versions) > 0 {
+			return versions[0]
 		}
 	}
-	return false
+	return nil
+}
+
+// leadsTo returns the path of a version, or its target if it is a link.
+func leadsTo(v *past.Version) string {
+	if v.Node.Type != snapshot.Symlink {
+		return v.Path
+	}
+	target := string(v.Node.Target)
+	if snapshot.IsAbsolute(target) {
+		return snapshot.PathIn(target)
+	}
+	return path.Join(path.Dir(v.Path), target)
 }
 
 func (q *inquiry) printGone(gone []past.Gone, style nodeStyle) {
