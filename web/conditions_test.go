@@ -71,7 +71,9 @@ func TestATakeOverKeepsTheRulesOfTheOldJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	keys := settings.Keys{}.With("paths", "/srv/shop").With("exclude", "/srv/shop/cache").With("keep.yearly", "10").With("before", "a hook")
-	f.facts.Former = []settings.Machine{{Settings: settings.Settings{Jobs: []settings.Job{{Name: "shop", Keys: keys}}}}}
+	f.recalled = &f.facts // as after a restart, before the first check has ended
+	f.hang.Store(true)
+	f.machines = []settings.Machine{{Settings: settings.Settings{Jobs: []settings.Job{{Name: "shop", Keys: keys}}}}}
 	m := newMachine(t, []string{"shop"}, f)
 	m.standIn(`cp "$HOLDFAST_HOME/resume-from-page.toml" "$0.reviewed"` + "\n" + prints(`{"message_type":"setup","complete":true}`))
 	const page = "vault/shop/do/resume?run=1"
@@ -90,5 +92,16 @@ func TestATakeOverKeepsTheRulesOfTheOldJob(t *testing.T) {
 	}
 	if got.Jobs[0].Name == "shop" {
 		t.Error("a job without its hook counts as resumed")
+	}
+}
+
+func TestNoTakeOverIsOfferedWithoutTheOldSettings(t *testing.T) {
+	f := healthy()
+	m := newMachine(t, []string{"shop"}, f).standIn("").serve()
+	const page = "vault/shop/do/resume?run=1"
+	m.until(page, `name="paths"`)
+	f.dead.Store(true)
+	if body := m.step(page, url.Values{"paths": {t.TempDir()}, "offer": {"1"}}, errDead.Error()); strings.Contains(body, "will back up") {
+		t.Errorf("the take-over is offered:\n%s", body)
 	}
 }

@@ -49,7 +49,7 @@ func resumeForm(o *order) form {
 	})
 }
 
-func previewResumption(_ context.Context, o *order) (report, error) {
+func previewResumption(ctx context.Context, o *order) (report, error) {
 	paths, f := pathsIn(o.get("paths")), o.know(o.Vault).Facts
 	if i := slices.IndexFunc(paths, func(p string) bool { return !isFolder(p) }); i >= 0 {
 		return refuseField("step_folders", say("resume_no_folder", "path", paths[i]))
@@ -67,7 +67,11 @@ func previewResumption(_ context.Context, o *order) (report, error) {
 			r.Points = append(r.Points, say("resume_operator", "offer", o.get("offer")))
 		}
 	}
-	jobs := resume.RulesFor(f.Former, paths)
+	machines, err := o.Vault.Machines(ctx) // without them, the backup would store what they have excluded
+	if err != nil {
+		return r, err
+	}
+	jobs := resume.RulesFor(machines, paths)
 	r.Body = jobs
 	r.Points = slices.Concat(r.Points, rulePoints(jobs), leftBehind(f, paths))
 	for _, d := range deviceOptions(f) {

@@ -24,6 +24,7 @@ import (
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/recovery/settings"
 	"holdfast/vault/local"
 	"holdfast/vault/restore"
 	"holdfast/vault/status"
@@ -47,6 +48,7 @@ var (
 type fake struct {
 	facts    overview.Facts
 	recalled *overview.Facts
+	machines []settings.Machine
 	stored   treetest.Vault
 	buckets  func(context.Context) (tree.Buckets, error)
 	treeErr  error
@@ -76,6 +78,13 @@ func (f *fake) Gather(ctx context.Context) (overview.Facts, error) {
 	facts := *cmp.Or(f.changed.Load(), &f.facts)
 	facts.At = f.m.now()
 	return facts, nil
+}
+
+func (f *fake) Machines(context.Context) ([]settings.Machine, error) {
+	if f.dead.Load() {
+		return nil, errDead
+	}
+	return f.machines, nil
 }
 
 func (f *fake) WhatIf(_ context.Context, operators []string) (overview.Loss, error) {

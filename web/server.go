@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/webpage"
 	"holdfast/node"
 	"holdfast/offsite/friend"
+	"holdfast/recovery/settings"
 	"holdfast/vault/guardian"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
@@ -46,6 +47,7 @@ type Config struct {
 type library interface {
 	Recall() (overview.Facts, bool)
 	Gather(context.Context) (overview.Facts, error)
+	Machines(context.Context) ([]settings.Machine, error)
 	WhatIf(ctx context.Context, operators []string) (overview.Loss, error)
 	Tree(context.Context) (*tree.Tree, error)
 	History(ctx context.Context, path string) (overview.History, error)

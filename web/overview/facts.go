@@ -13,7 +13,6 @@ import (
 	"holdfast/placement/holdings"
 	"holdfast/placement/margin"
 	"holdfast/recovery/resume"
-	"holdfast/recovery/settings"
 	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/follow"
 	"holdfast/vault/replica"
@@ -45,8 +44,6 @@ type Facts struct {
 	Copies     []holdings.Copy // off-site
 
 	OldVaults []string // that have history which this one lacks, by the names under which they can be read
-
-	Former []settings.Machine `json:"-"` // the vault's other machines; only for one that may only read, and so may take over
 
 	Snapshots int
 	Stored    int64 // bytes, before redundancy

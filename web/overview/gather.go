@@ -12,7 +12,6 @@ import (
 	"holdfast/health"
 	"holdfast/health/situation"
 	"holdfast/ledger"
-	"holdfast/recovery/settings"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/holders"
@@ -53,9 +52,6 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 		g.Space = space.OfDisks(ctx, s.Replica.Home.Dir, found.Disks)
 		g.addConcerns(found)
 		g.addLosses(ctx, found)
-		if g.Rights == ledger.Read {
-			g.Former, _ = settings.Read(ctx, s.Catalog, time.Time{}) // setup reports what it cannot read
-		}
 		if v.News != nil {
 			g.News = v.News(ctx, s)
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"holdfast/app/guardians"
 	"holdfast/app/invite"
@@ -14,6 +15,7 @@ import (
 	"holdfast/internal/system/linkguard"
 	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
+	"holdfast/recovery/settings"
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault"
@@ -44,6 +46,16 @@ func (v Vault) synced(ctx context.Context, o local.Options) (*vault.Session, pol
 		return nil, standing, err
 	}
 	return s, standing, nil
+}
+
+// Machines returns the settings that the vault's machines have stored, for a take-over.
+func (v Vault) Machines(ctx context.Context) ([]settings.Machine, error) {
+	s, _, err := v.synced(ctx, local.Options{})
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	return settings.Read(ctx, s.Catalog, time.Time{})
 }
 
 // Loss is what would become of a vault without some operators.
