@@ -20,7 +20,7 @@ import (
 
 var (
 	saveHint  = regexp.MustCompile(`(?m)^note: .*holdfast (node save-keys FILE)`)
-	renewHint = regexp.MustCompile(`holdfast (vault change --renew --phrase-file KIT)`)
+	admitHint = regexp.MustCompile(`holdfast (network admit \S+ --fingerprint \S+)`)
 )
 
 // TestOneDeath destroys one of five shops, which has saved its node's keys. The people then do only what is printed.
@@ -63,16 +63,16 @@ func (t *town) playOneDeath(victim *person) {
 	time.Sleep(5 * time.Minute)
 
 	setUp := victim.comeBackAsItself()
-	renew := strings.Fields(victim.find(renewHint, setUp))
-	victim.must(victim.count(filledIn(renew, "KIT", victim.oldKit)...))
+	admit := strings.Fields(victim.find(admitHint, setUp))
 	own := t.commands
 	others := slices.DeleteFunc(slices.Clone(t.people), func(p *person) bool { return p == victim })
 	for _, p := range others {
-		p.must(p.count(filledIn(strings.Fields(p.find(renewHint, p.look("status").Out)), "KIT", p.oldKit)...))
+		p.must(p.count(admit...))
 	}
+	t.Await("the rebuilt node's votes", time.Minute, time.Hour, victim.votesEverywhere)
 	t.Logf("%s has typed %d commands, and the others %d, with %d questions", victim.name, own, t.commands-own, t.questions)
-	if own > 3 {
-		t.Errorf("%s needs more than three commands", victim.name)
+	if own > 2 {
+		t.Errorf("%s needs more than two commands", victim.name)
 	}
 
 	// Without one of the others, every backup needs the rebuilt node's vote.
@@ -85,6 +85,16 @@ func (t *town) playOneDeath(victim *person) {
 	for _, p := range t.people {
 		p.audit()
 	}
+}
+
+func (p *person) votesEverywhere() bool {
+	votes := 0
+	for _, v := range p.machine.NodeStatus().Vaults {
+		if v.Member && v.Voters == nil {
+			votes++
+		}
+	}
+	return votes == fiveShops
 }
 
 // comeBackAsItself returns the screen of setup. The test stands in for the service manager.
