@@ -48,7 +48,7 @@ func (f Facts) nextWhileFollowing() remedy.Plan {
 	networkStatus := remedy.Command{"network", "status"}
 	i := slices.IndexFunc(f.Due, func(i follow.Item) bool { return i.NoSuccessor })
 	if i < 0 {
-		votes := remedy.Stepf("the vault uses it until %d of its %d members have voted for the removal, and %v says whose vote is missing",
+		votes := remedy.Stepf("the vault uses it until %d of its %d voting operators have agreed to the removal, and %v says whose vote is missing",
 			f.Charter.Quorum(), len(f.Charter.Members), networkStatus)
 		return remedy.Plan{votes.As(AwaitOperators), ownerRuns(FollowNetwork()).When("if they do not vote")}
 	}

@@ -57,7 +57,7 @@ func TestAlarmsAndHintsArePlain(t *testing.T) {
 		"access", "backupcmd", "cli", "deleting", "guardiancmd", "guarding", "inspectcmd", "jobcmd", "recovercmd",
 		"releasecmd", "restoring", "setupcmd", "statuscmd", "watchcmd",
 	} {
-		eachText(t, "cmd/holdfast/"+everyday+"/*.go", []string{"WithHint", "WithRemedy", "Usagef"}, check)
+		eachText(t, "cmd/holdfast/"+everyday+"/*.go", []string{"WithHint", "WithRemedy", "Usagef", "BadValuef"}, check)
 	}
 	eachText(t, "app/setup/*.go", []string{"refuse"}, check)
 }

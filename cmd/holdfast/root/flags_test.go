@@ -84,7 +84,7 @@ func TestABadValueNamesItsFlagInJSON(t *testing.T) {
 	t.Setenv(cli.EnvHome, t.TempDir())
 	for flag, line := range map[string]string{
 		"overwrite":        "restore latest --target out --overwrite bogus",
-		"archive":          "dump latest / --archive bogus",
+		"mode":             "stats --mode bogus",
 		"read-data-subset": "check --read-data-subset bogus",
 	} {
 		a, _, errs := clitest.New()
