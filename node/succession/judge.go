@@ -102,10 +102,27 @@ func (s situation) judgeCause(w member.Wanted) (due time.Time, err error) {
 		}
 		return time.Time{}, fmt.Errorf("%s has not been absent for %s", out.Name, ch.AbsentAfter())
 	case ledger.StepSeat:
-		return ledger.Time(ch.Created), nil
+		return ledger.Time(ch.Created), s.judgeFurtherSeat()
 	case ledger.StepRenew:
 	}
 	return time.Time{}, errors.New("no operator decides on that step")
+}
+
+// judgeFurtherSeat keeps the candidates for a member that is to be expelled. That member would otherwise use its own
+// turn to seat one beside itself, and its expulsion would then need more votes.
+//
+// SPEC: If the operator has typed a member's removal, the charter in force must be older than a quarter of `absent`.
+func (s situation) judgeFurtherSeat() error {
+	ch := s.chain.Current()
+	if s.now.Sub(ledger.Time(ch.Created)) > ch.AbsentAfter()/expelPart {
+		return nil
+	}
+	for _, m := range ch.Members {
+		if _, expels := s.book.Expels(m.Operator); expels {
+			return fmt.Errorf("its operator wants a candidate to take the place of %s", m.Name)
+		}
+	}
+	return nil
 }
 
 // judgeServer judges a server that is to become a candidate, or to get its operator's vote.

@@ -195,6 +195,23 @@ func TestRemovedOperatorIsExpelled(t *testing.T) {
 	})
 }
 
+func TestAFurtherSeatWaitsForAnExpulsionOnlyForAWhile(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		judge, out, newcomer := s.shops[1], s.shops[0], s.welcome()
+		newcomer.full.Store(true)
+		s.await("its admission", 2*rotation, func() bool { return s.isCandidate(newcomer) })
+		judge.expel(out)
+		seat := member.Wanted{Step: ledger.Step{Kind: ledger.StepSeat, In: newcomer.Operator.Public()}}
+		if _, err := judge.manager.situation(s.chainOf(s.vault)).judge(seat); err == nil {
+			t.Error("the candidate may sit beside the member that it is to replace")
+		}
+		s.pass(absentAfter / expelPart)
+		if _, err := judge.manager.situation(s.chainOf(s.vault)).judge(seat); err != nil {
+			t.Errorf("a removal without a majority holds the seat back: %v", err)
+		}
+	})
+}
+
 func TestDrainingMemberLeaves(t *testing.T) {
 	onStreet(t, 5, func(s *street) {
 		n := s.shopOf(s.charter().Turn(s.now().Add(2 * turn)).Driver.Node)
