@@ -314,6 +314,7 @@ func TestFactsOfALongLedgerAreBounded(t *testing.T) {
 // A setting that is added to the charter must be shown, or named here as one that is no rule.
 func TestEverySettingIsAChange(t *testing.T) {
 	noRule := []string{"Number", "Vault", "Prev", "Network", "Salt", "Owner", "Created", "Keys"}
+	noRule = append(noRule, "Mandate", "Candidates") // a request has no mandate and no new candidate, and the members admit a dropped one again
 	before := ledgertest.NewVault("changes", 4).Charter
 	for field := range reflect.TypeFor[ledger.Charter]().Fields() {
 		if !field.IsExported() || slices.Contains(noRule, field.Name) {
@@ -344,6 +345,8 @@ func TestEverySettingIsAChange(t *testing.T) {
 			p.K++
 		case *ledger.Expiry:
 			p.Newer++
+		case *ledger.Follow:
+			p.AbsentAfter++
 		}
 		if len(Changes(before, after)) == 0 {
 			t.Errorf("a change of %s is not shown", field.Name)
