@@ -41,7 +41,7 @@ func byMargin(a, b VaultStatus) int {
 // operator has caused it, and the drain names the owners.
 func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]string, now time.Time) []Alert {
 	vaults := slices.DeleteFunc(slices.Clone(s.Vaults), func(v VaultStatus) bool {
-		return v.Report == nil || !v.Level.NeedsPerson() || v.losses.isEvicted
+		return v.Report == nil || !v.Level.NeedsPerson() || v.losses.isEvicted || s.needsNoRenewal(v)
 	})
 	if len(vaults) == 0 || s.State == StateDraining {
 		return nil
@@ -86,6 +86,25 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	cause := ident.SumRaw(fmt.Append(nil, one.Severity, distinct(causes))).Hex()[:16]
 	one.occasion = fmt.Sprint(cause, "/", now.Unix()/int64(remindOfMargin.Seconds()))
 	return []Alert{one}
+}
+
+// needsNoRenewal reports whether a vault lacks only votes, and its owner has long gone on in another one. After a move
+// without the kit, no one could end that alert.
+//
+// SPEC: Lost votes raise none in a vault whose last backup is a month older than its participant's newest.
+func (s Status) needsNoRenewal(v VaultStatus) bool {
+	isAway := func(l lostNode) bool { return l.isDown || l.leaving }
+	if s.Backups == nil || v.Mend != margin.Renew || slices.ContainsFunc(v.losses.lost, isAway) {
+		return false
+	}
+	for _, p := range s.Backups.Participants {
+		for _, row := range p.Vaults {
+			if row.ID == v.Vault && row.Older {
+				return p.LastBackup.Sub(row.LastBackup) > remindOfMargin
+			}
+		}
+	}
+	return false
 }
 
 func namesOfLost(lost []lostNode, hosts map[ident.PublicKey]string) (down, leaving, voteless []string) {

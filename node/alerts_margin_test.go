@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/backupwatch"
 	"holdfast/placement/margin"
 )
 
@@ -46,5 +47,29 @@ func TestOneAlertNamesTheServerAndTheOwners(t *testing.T) {
 	}
 	if first.occasion == got[0].occasion || first.occasion == alerts(now.Add(remindOfMargin), reduced)[0].occasion {
 		t.Error("a route hears neither of a worse margin, nor again after a month")
+	}
+}
+
+func TestLostVotesRaiseNoMarginAlertInAVaultThatWasLeft(t *testing.T) {
+	const day = 24 * time.Hour
+	now := time.Date(2027, 1, 10, 0, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		idle   time.Duration
+		lost   lostNode
+		alerts int
+	}{
+		"it was left":           {idle: 40 * day},
+		"both vaults are used":  {idle: 7 * day, alerts: 1},
+		"its data is in danger": {idle: 40 * day, lost: lostNode{isDown: true}, alerts: 1},
+	} {
+		losses := &vaultMargin{Report: margin.Report{Level: margin.Critical, Mend: margin.Renew}, lost: []lostNode{c.lost}}
+		rows := []backupwatch.Vault{{ID: "new", LastBackup: now}, {ID: "old", LastBackup: now.Add(-c.idle), Older: true}}
+		s := Status{
+			Vaults:  []VaultStatus{{Vault: "old", Report: &losses.Report, losses: losses}},
+			Backups: &backupwatch.Report{Participants: []backupwatch.Participant{{LastBackup: now, Vaults: rows}}},
+		}
+		if got := ofMargins(s, func([]ident.PublicKey) map[ident.PublicKey]string { return nil }, now); len(got) != c.alerts {
+			t.Errorf("%s: %v", name, got)
+		}
 	}
 }
