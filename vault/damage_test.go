@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"holdfast/internal/dev/race"
@@ -47,6 +48,11 @@ func TestBackupSendsAgainWhatItsSamplesFindDamaged(t *testing.T) {
 			scrambleShards(t, n, name)
 		}
 		s := m.Open()
+		s.Replica.Options.Warn = func(text string) {
+			if strings.Contains(text, "folders of an earlier backup") {
+				t.Errorf("the samples have not shown the damage first: %s", text)
+			}
+		}
 		if _, err := s.Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
