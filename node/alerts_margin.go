@@ -41,7 +41,7 @@ func byMargin(a, b VaultStatus) int {
 // operator has caused it, and the drain names the owners.
 func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]string, now time.Time) []Alert {
 	vaults := slices.DeleteFunc(slices.Clone(s.Vaults), func(v VaultStatus) bool {
-		return v.Report == nil || !v.Level.NeedsPerson() || v.losses.isEvicted || s.needsNoRenewal(v)
+		return v.Report == nil || !v.Level.NeedsPerson() || v.losses.isEvicted || s.isRetired(v)
 	})
 	if len(vaults) == 0 || s.State == StateDraining {
 		return nil
@@ -88,13 +88,12 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 	return []Alert{one}
 }
 
-// needsNoRenewal reports whether a vault lacks only votes, and its owner has long gone on in another one. After a move
-// without the kit, no one could end that alert.
+// isRetired reports whether a vault's owner has long gone on in another one, and its data is in no danger. After a move
+// without the kit, no one could end an alert about it.
 //
-// SPEC: Lost votes raise none in a vault whose last backup is a month older than its participant's newest.
-func (s Status) needsNoRenewal(v VaultStatus) bool {
-	isAway := func(l lostNode) bool { return l.isDown || l.leaving }
-	if s.Backups == nil || v.Mend != margin.Renew || slices.ContainsFunc(v.losses.lost, isAway) {
+// SPEC: A vault whose last backup is a month older than its participant's newest counts only if one more loss would destroy its data.
+func (s Status) isRetired(v VaultStatus) bool {
+	if s.Backups == nil || v.DataGoneAfter <= 1 {
 		return false
 	}
 	for _, p := range s.Backups.Participants {
