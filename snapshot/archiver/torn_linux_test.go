@@ -102,9 +102,10 @@ func TestADatabaseThatIsNotCalledTornHasOneState(t *testing.T) {
 func TestOneCheckpointTearsNoServerWithALargeJournal(t *testing.T) {
 	const journal = "db/journal/WiredTigerLog.1"
 	for written, torn := range map[string]string{journal: "", "db/collection-1.wt": "db"} {
-		b := newBusySource(t, "a", "db/WiredTiger", "db/WiredTiger.turtle", "db/collection-1.wt", journal)
+		b := newBusySource(t, "db/0", "db/WiredTiger", "db/WiredTiger.turtle", "db/collection-1.wt", journal)
 		b.archiver.limits = &passLimits{passes: maxPasses} // no file fits
-		b.backUp("a", func(pass int) {
+		// The walk is inside the database at each write. Otherwise the first pass may have read it whole.
+		b.backUp("db/0", func(pass int) {
 			if pass <= 2 { // the first write calls for another pass, and the second outdates the first reading
 				b.put(written, pass)
 				awaitStamp(t, 0)
