@@ -37,10 +37,12 @@ func (h *Host) Lag(node ident.PublicKey) time.Duration {
 	if err != nil {
 		return 0
 	}
-	if listed := h.listedTrip(node); listed > 0 && !h.admitted(p) {
-		return pace.LagOf(listed)
+	listed, measured := h.listedTrip(node), max(h.traffic.Lag(p), pace.LagOf(h.tripTo(p)))
+	isDisproved := h.admitted(p) && measured < pace.LagOf(slowTrip)
+	if isDisproved {
+		return measured
 	}
-	return max(h.traffic.Lag(p), pace.LagOf(h.tripTo(p)))
+	return max(measured, pace.LagOf(listed)) // a full queue varies, so the next round trip may be longer than the last
 }
 
 // Probe greets a node in the background, so that one that is alive sends something.

@@ -86,7 +86,7 @@ func (h *Host) slowNote(node ident.PublicKey) (until, trip int64) {
 // tripToAllow returns the round trip to expect at worst of a node that has taken so long; 0 if that is not slow.
 // One measurement during a transfer must not make a backup wait long for a node that dies afterwards.
 //
-// SPEC: The machine's other programs allow such a node round trips of twice that time, rounded up to seconds, until it has said hello.
+// SPEC: The machine's other programs allow such a node round trips of twice that time, rounded up to seconds, unless it has said hello in less than half a second.
 func tripToAllow(measured time.Duration) time.Duration {
 	if measured < slowTrip {
 		return 0

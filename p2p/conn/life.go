@@ -44,6 +44,9 @@ func (l *life) send(n int) {
 	defer l.mu.Unlock()
 	now := time.Now()
 	backlog := max(l.due.Sub(now), -freeBacklog) + time.Duration(n)*time.Second/fairRate
+	if lag := l.trips.Lag(); n >= bulkWrite && lag > 0 { // TCP sends the rest only when the first packets are acknowledged
+		backlog = max(backlog, lag/2)
+	}
 	l.due = now.Add(min(backlog, mostBacklog))
 }
 

@@ -22,6 +22,21 @@ func TestOnlyABacklogEarnsTime(t *testing.T) {
 	}
 }
 
+func TestDataOnASlowLineEarnsARoundTrip(t *testing.T) {
+	for sent, want := range map[int]time.Duration{bulkWrite: 4 * time.Second, 0: -freeBacklog} {
+		synctest.Test(t, func(t *testing.T) {
+			traffic := NewTraffic(0, 0)
+			traffic.KeepLives()
+			life := traffic.lifeOf("node")
+			traffic.NoteTrip("node", 4250*time.Millisecond)
+			life.send(sent)
+			if _, due := traffic.Life("node"); time.Until(due) != want {
+				t.Errorf("%d bytes are due in %v", sent, time.Until(due))
+			}
+		})
+	}
+}
+
 // fullBuffer is a connection that takes bytes only as fast as its line.
 type fullBuffer struct {
 	net.Conn

@@ -10,7 +10,7 @@ import (
 
 // Hedge watches a request to one node, which the others could answer in its place. If the node is silent
 // for the grace, all are probed. Once another has answered and the same time has passed again, the node is
-// passed over and hangs is called, from another goroutine. Stop ends the watch; hangs may be running then.
+// avoided and hangs is called, from another goroutine. Stop ends the watch; hangs may be running then.
 func (w *Watch) Hedge(node ident.PublicKey, others []ident.PublicKey, hangs func()) (stop func()) {
 	if w == nil {
 		return func() {}
@@ -44,7 +44,7 @@ func (h *hedge) stop() {
 
 func (h *hedge) look() {
 	if now := time.Now(); h.due(now) {
-		h.watch.passOver(h.node, now)
+		h.watch.noteHedged(h.node, now)
 		h.hangs()
 	}
 }

@@ -37,3 +37,15 @@ func TestWhenARequestIsHedged(t *testing.T) {
 		})
 	}
 }
+
+func TestAHedgeKeepsOnlyReadsFromASlowNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		other, hangs := ident.PublicKey{2}, make(chan struct{})
+		w := New(several{node: {lag: 8 * time.Second}, other: {trip: time.Millisecond}}, grace)
+		defer w.Hedge(node, []ident.PublicKey{other}, func() { close(hangs) })()
+		<-hangs
+		if !w.Avoids(node) || w.PassedOver(node) {
+			t.Errorf("avoided: %v, passed over: %v", w.Avoids(node), w.PassedOver(node))
+		}
+	})
+}

@@ -29,6 +29,7 @@ type Watch struct {
 
 	mu     sync.Mutex
 	passed map[ident.PublicKey]time.Time
+	hedged map[ident.PublicKey]time.Time // those too whose slow line explains their silence
 }
 
 // New returns a Watch that lets a node be silent for the grace at least. It is nil without a grace.
@@ -36,18 +37,27 @@ func New(signs Signs, grace time.Duration) *Watch {
 	if grace <= 0 {
 		return nil
 	}
-	return &Watch{signs: signs, grace: grace, passed: map[ident.PublicKey]time.Time{}}
+	return &Watch{signs: signs, grace: grace, passed: map[ident.PublicKey]time.Time{}, hedged: map[ident.PublicKey]time.Time{}}
 }
 
 // PassedOver reports whether a node was passed over and has shown no sign of life since.
 func (w *Watch) PassedOver(node ident.PublicKey) bool {
+	return w != nil && w.isSilentSince(w.passed, node)
+}
+
+// Avoids is PassedOver for a read, which also leaves a slow node if others answer sooner.
+func (w *Watch) Avoids(node ident.PublicKey) bool {
 	if w == nil {
 		return false
 	}
+	return w.isSilentSince(w.passed, node) || w.isSilentSince(w.hedged, node)
+}
+
+func (w *Watch) isSilentSince(times map[ident.PublicKey]time.Time, node ident.PublicKey) bool {
 	heard, _ := w.signs.Life(node)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	at, ok := w.passed[node]
+	at, ok := times[node]
 	return ok && !heard.After(at)
 }
 
@@ -66,6 +76,16 @@ func (w *Watch) passOver(node ident.PublicKey, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.passed[node] = now
+}
+
+// noteHedged passes a node over, unless its round trips are slow. Such a node must still get its shards.
+func (w *Watch) noteHedged(node ident.PublicKey, now time.Time) {
+	if w.signs.Lag(node) == 0 {
+		w.passOver(node, now)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hedged[node] = now
 }
 
 // silence returns how long a node has owed a sign of life since it was asked.

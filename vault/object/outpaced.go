@@ -46,7 +46,7 @@ func (r *Reader) outpacing(t *target, slow int, meter *pace.Meter) (rows []int) 
 func (r *Reader) mayTakeOver(t *target, row int) bool {
 	node := t.node(row)
 	isLeftOut := r.cfg.Subset != nil && !r.cfg.Subset.chooses(t, row)
-	isSuspect := r.cfg.Stragglers.PassedOver(node) || r.health.hasPenalty(node)
+	isSuspect := r.cfg.Stragglers.Avoids(node) || r.health.hasPenalty(node)
 	return !node.IsZero() && !isLeftOut && !isSuspect
 }
 

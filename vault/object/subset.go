@@ -18,5 +18,5 @@ func (s *Subset) chooses(t *target, row int) bool {
 
 // avoids reports whether a row is to be asked for last.
 func (r *Reader) avoids(t *target, row int) bool {
-	return r.cfg.Subset != nil && !r.cfg.Subset.chooses(t, row) || r.cfg.Stragglers.PassedOver(t.node(row)) || r.health.suspect(t.node(row))
+	return r.cfg.Subset != nil && !r.cfg.Subset.chooses(t, row) || r.cfg.Stragglers.Avoids(t.node(row)) || r.health.suspect(t.node(row))
 }
