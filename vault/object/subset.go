@@ -18,5 +18,6 @@ func (s *Subset) chooses(t *target, row int) bool {
 
 // avoids reports whether a row is to be asked for last.
 func (r *Reader) avoids(t *target, row int) bool {
-	return r.cfg.Subset != nil && !r.cfg.Subset.chooses(t, row) || r.cfg.Stragglers.Avoids(t.node(row)) || r.health.suspect(t.node(row))
+	isLeftOut := r.cfg.Subset != nil && !r.cfg.Subset.chooses(t, row)
+	return isLeftOut || r.cfg.Stragglers.Avoids(t.node(row)) || r.health.suspect(t.node(row))
 }
