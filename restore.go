@@ -17,7 +17,7 @@ type Overwrite int
 // permissions where they are wider.
 const (
 	// OverwriteIfOutdated replaces a file only if an earlier snapshot has its very content at that path. In the folder of a
-	// database or repository, it also removes such files if the snapshot lacks them.
+	// database or repository, it also removes such files if the snapshot lacks them. Where the snapshot was made, it does neither.
 	// Any other that differs is kept, and the restore fails with ErrIncomplete. With Delete, it is OverwriteIfChanged.
 	OverwriteIfOutdated = Overwrite(restorer.IfOutdated)
 

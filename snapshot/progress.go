@@ -40,6 +40,7 @@ type Event struct {
 	Size   int64
 	Err    error
 	Change Change
+	At     string // its path on the disk, if a restore deletes it or is a dry run
 	// Kept goes with Unchanged in a restore: what is there is not the snapshot's, and Overwrite spares it.
 	Kept   bool
 	KeptAt string // its path on the disk
@@ -53,6 +54,7 @@ type Event struct {
 type Failure struct {
 	Path string // in the snapshot
 	Err  error
+	At   string // on the disk, in a dry run
 }
 
 // MaxFailures is how many failures are named; all are counted.

@@ -243,7 +243,7 @@ func TestAFailedRestoreReplacesNoNewerFile(t *testing.T) {
 	defer unix.Unmount(target+"/hosts", unix.MNT_DETACH)
 	r := restorer.Restorer{Source: m.Source(), Options: restorer.Options{Target: target, Overwrite: restorer.IfChanged}}
 	sum, _ := r.Restore(t.Context(), m.PutTree(t, old("hosts"), old("plain")), "")
-	if sum.Failed != 1 || sum.Newer != 1 || sum.NewerPath != "/plain" {
+	if sum.Failed != 1 || sum.Newer != 1 || sum.NewerPath != target+"/plain" {
 		t.Errorf("%+v", sum)
 	}
 }

@@ -127,7 +127,8 @@ type extra struct {
 	rel  string
 
 	set     *restoredSet // from which only earlier files go; nil with Delete
-	surveys bool         // the set only notes what would go, and what would stay
+	surveys bool         // the set or the way only notes what would go, and what would stay
+	way     *wayOfFile   // in which it lies; nil otherwise
 }
 
 // child returns an entry of x, which is the open folder f.
@@ -166,6 +167,9 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 	if err == nil && x.set != nil && !r.goesFromSet(ctx, x, info) {
 		return false
 	}
+	if err == nil && x.way != nil {
+		return r.goesFromWay(ctx, x, info)
+	}
 	if err == nil && !r.options.DryRun && !x.surveys {
 		err = x.in.Root().Remove(x.name)
 	}
@@ -173,22 +177,28 @@ func (r *restoring) remove(ctx context.Context, x extra) bool {
 		r.failToRemove(x, t, err)
 		return false
 	}
-	if x.surveys {
-		return true
+	if !x.surveys {
+		r.deleted(path, info)
 	}
-	r.mu.Lock()
-	r.sum.Deleted++
-	r.mu.Unlock()
-	r.report.Tell(snapshot.Event{Path: path, Type: t, Action: snapshot.Deleted, Size: info.Size()})
 	return true
 }
 
+// deleted counts what is gone, or would be.
+func (r *restoring) deleted(path string, info fs.FileInfo) {
+	r.mu.Lock()
+	r.sum.Deleted++
+	r.mu.Unlock()
+	t, _ := snapshot.TypeOf(info.Mode())
+	r.report.Tell(snapshot.Event{Path: path, Type: t, Action: snapshot.Deleted, Size: info.Size()})
+}
+
 func (r *restoring) failToRemove(x extra, t snapshot.Type, err error) {
-	if x.surveys { // it may hold anything
+	switch {
+	case !x.surveys:
+		r.fail(r.base+x.rel, t, fmt.Errorf("delete: %w", onTarget(err)))
+	case x.set != nil: // it may hold anything
 		x.set.noteOther(x.rel)
-		return
 	}
-	r.fail(r.base+x.rel, t, fmt.Errorf("delete: %w", onTarget(err)))
 }
 
 // empty removes what is in a directory, which keeps its mode. A dry run changes no mode, so it takes a folder that it
@@ -201,7 +211,7 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (all b
 		r.keepOwn(r.base + x.rel)
 		return false, nil
 	}
-	if r.options.DryRun && x.set == nil && r.ownsWithout(info, listRights) && r.mayWiden(x.in, x.name, info) {
+	if r.options.DryRun && !x.surveys && x.set == nil && r.ownsWithout(info, listRights) && r.mayWiden(x.in, x.name, info) {
 		return true, nil
 	}
 	defer narrowAfter(r.widen(x.in, x.name, info), &err)

@@ -117,7 +117,7 @@ func TestRestoreNewer(t *testing.T) {
 				}
 			}
 			sum := restore(t, m, root, "", Options{Target: target, Overwrite: o, DryRun: dry})
-			if (sum.Newer == 1 && sum.NewerPath == "/newer") == (o == Never) {
+			if (sum.Newer == 1 && sum.NewerPath == target+"/newer") == (o == Never) {
 				t.Errorf("%s, dry run %v: %+v", o, dry, sum)
 			}
 			if dry {

@@ -199,8 +199,8 @@ func (r *restoring) setMetaOf(j *restoreJob, in *filesys.Folder, temp string) er
 }
 
 // rename gives a complete thing its name, or another one if the disk refuses only its own, or
-// has that for something else that was restored. A directory gives way only if it is empty, and
-// only to Always.
+// has that for something else that was restored. A directory gives way as the walk has decided, and
+// an empty one to Always.
 func (r *restoring) rename(j *restoreJob, temp string) error {
 	d := j.dir
 	d.placing.Lock()
@@ -215,6 +215,12 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 	}
 	if err == nil && j.damaged && !isDamaged(info) {
 		return errOccupied
+	}
+	if err == nil && info.IsDir() && j.inTheWay != nil {
+		if err := r.clearWay(j); err != nil {
+			return fmt.Errorf("%w: a directory: %w", snapshot.ErrInTheWay, filesys.Cause(err))
+		}
+		info, err = d.folder.Lstat(j.spot.name)
 	}
 	if err == nil && info.IsDir() {
 		if r.options.Overwrite != Always {

@@ -2,6 +2,7 @@ package restorer
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,7 +28,9 @@ func TestMirrorOfGitSurvivesALook(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("needs git")
 	}
-	for format, version := range map[string]string{"sha1": "2", "sha256": "4"} {
+	for _, format := range []struct{ hash, version, isSplit string }{
+		{"sha1", "2", "false"}, {"sha256", "4", "false"}, {"sha1", "4", "true"}, {"sha256", "2", "true"},
+	} {
 		m, w, mirror := snapshottest.NewMemStore(), &workedFolder{t: t, dir: t.TempDir(), date: time.Unix(1_600_000_000, 0)}, t.TempDir()
 		night := func() Summary {
 			w.write(filepath.Join(w.dir, "page"))
@@ -37,9 +40,17 @@ func TestMirrorOfGitSurvivesALook(t *testing.T) {
 			root, o := w.backUp(m, mirror)
 			return restore(t, m, root, w.dir, o)
 		}
-		runGit(t, w.dir, "init", "--object-format", format)
-		runGit(t, w.dir, "config", "index.version", version)
+		runGit(t, w.dir, "init", "--object-format", format.hash)
+		runGit(t, w.dir, "config", "index.version", format.version)
+		runGit(t, w.dir, "config", "core.splitIndex", format.isSplit)
+		for i := range 200 {
+			w.write(filepath.Join(w.dir, fmt.Sprint("old", i)))
+		}
 		night()
+		runGit(t, w.dir, "rm", "old150") // a split index then deletes, replaces and adds entries
+		w.write(filepath.Join(w.dir, "new"))
+		night()
+		must(t, os.Remove(filepath.Join(mirror, "old150")))
 		before, err := os.ReadFile(filepath.Join(mirror, ".git/index"))
 		must(t, err)
 		runGit(t, mirror, "status")
@@ -63,18 +74,23 @@ func FuzzStagedIn(f *testing.F) {
 	checksum := strings.Repeat("c", 20)
 	f.Add([]byte("DIRC\x00\x00\x00\x02\x00\x00\x00\x01" + entry + "a\x00" + checksum))
 	f.Add([]byte("DIRC\x00\x00\x00\x04\x00\x00\x00\x01" + entry + "\x00a\x00" + "TREE\x00\x00\x00\x01x" + checksum))
+	bitmap := "\x00\x00\x00\x01\x00\x00\x00\x02" + "\x00\x00\x00\x02\x00\x00\x00\x00" + "\x00\x00\x00\x00\x00\x00\x00\x01" + "\x00\x00\x00\x00"
+	f.Add([]byte("DIRC\x00\x00\x00\x02\x00\x00\x00\x01" + entry + "\x00\x00" + "link\x00\x00\x00\x3c" + checksum + strings.Repeat("\x00", 12) + bitmap + checksum))
+	shared := func(string) []byte {
+		return []byte("DIRC\x00\x00\x00\x02\x00\x00\x00\x01" + entry + "a\x00" + checksum)
+	}
 	f.Fuzz(func(t *testing.T, index []byte) {
-		staged := stagedIn(index)
+		staged := stagedIn(index, shared)
 		if staged == nil || string(index[8:gitIndexHead]) == "\x00\x00\x00\x00" {
 			return
 		}
 		index = bytes.Clone(index)
 		index[gitIndexHead]++
-		if !bytes.Equal(stagedIn(index), staged) {
+		if !staged.equals(stagedIn(index, shared)) {
 			t.Error("another date stages something else")
 		}
 		index[gitIndexHead+gitModeAt]++
-		if bytes.Equal(stagedIn(index), staged) {
+		if staged.link == nil && staged.equals(stagedIn(index, shared)) { // a split index may delete that entry
 			t.Error("another mode stages the same")
 		}
 	})

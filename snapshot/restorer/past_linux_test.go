@@ -53,6 +53,7 @@ func inRepository(files map[string]string) map[string]string {
 
 // People work in a folder and in its mirror, with any dates, and any snapshot is restored into either. What goes
 // is in that snapshot or an earlier one, and nothing stays behind unnamed. The repository has one state.
+// In the folder itself nothing goes.
 func TestOnlySavedContentIsReplaced(t *testing.T) {
 	random := rand.New(rand.NewPCG(seeded.Seed(t), 2))
 	names := []string{"a", "sub/a", "sub/d", "repo/packed", "repo/refs/x", "repo/objects/1/a", "repo/objects/2/b"}
@@ -75,11 +76,19 @@ func TestOnlySavedContentIsReplaced(t *testing.T) {
 				chosen = random.IntN(night + 1)
 				target = []*workedFolder{w, mirror}[random.IntN(2)]
 			}
+			if target == w {
+				w.work(true)
+				w.takeBack(stored[random.IntN(night+1)])
+			}
 			before, _ := fileStates(t, target.dir)
-			o := Options{Target: target.dir, Check: Check, Past: pastOfTrees(m, roots[:chosen]...)}
+			o := Options{Target: target.dir, Check: Check, MadeHere: true, Past: pastOfTrees(m, roots[:chosen]...)}
 			sum := restore(t, m, roots[chosen], w.dir, o)
 			after, _ := fileStates(t, target.dir)
-			if err := judgeRestore(before, after, stored[:chosen+1], sum); err != nil {
+			counted := stored[:chosen+1]
+			if target == w {
+				counted = stored[chosen : chosen+1]
+			}
+			if err := judgeRestore(before, after, counted, sum); err != nil {
 				t.Fatalf("story %d, night %d, snapshot %d: %v\nbefore %v\nafter  %v\nstored %v", story, night, chosen, err, before, after, stored)
 			}
 			replaced, removed, kept = replaced+int(sum.Files), removed+int(sum.Deleted), kept+int(sum.Kept)
@@ -93,6 +102,13 @@ func TestOnlySavedContentIsReplaced(t *testing.T) {
 	}
 	if replaced == 0 || removed == 0 || kept == 0 {
 		t.Errorf("the stories have written %d files, removed %d and kept %d", replaced, removed, kept)
+	}
+}
+
+// takeBack gives a file the content that it once had.
+func (w *workedFolder) takeBack(files map[string]string) {
+	if name := w.names[w.random.IntN(len(w.names))]; files[name] != "" {
+		snapshottest.PutFile(w.t, filepath.Join(w.dir, name), files[name])
 	}
 }
 

@@ -62,7 +62,7 @@ func (r *restoring) judgeByContent(ctx context.Context, j *restoreJob, info fs.F
 	onlyDateDiffers := found == inSnapshot && !journalsDiffer
 	hasLaterDate := !info.ModTime().Before(j.node.MTime.Time())
 	switch {
-	case onlyDateDiffers && hasLaterDate, onlyDateDiffers && r.options.KeepOlder:
+	case onlyDateDiffers && hasLaterDate, onlyDateDiffers && r.options.KeepOlder, onlyDateDiffers && r.atOrigin:
 		return toLeave, nil
 	case r.options.KeepOlder:
 		return toSpare, nil
@@ -124,11 +124,6 @@ func (j *restoreJob) replacesOnlySaved() bool {
 		return err == nil && !isIncomplete(info) && holdsData(journal, info.Size()) && !j.isStillSaved(journal)
 	}
 	return j.isStillSaved(j.spot.name) && !slices.ContainsFunc(j.oldJournals(), isAtRisk)
-}
-
-// givesWayToFolder reports whether the default replaces a file or link where the snapshot now has a folder.
-func (d *place) givesWayToFolder(ctx context.Context, name, path string, info fs.FileInfo) bool {
-	return d.run.options.Overwrite == IfOutdated && d.run.isEarlier(ctx, d.existing(name, path, info))
 }
 
 // verifies reports whether files that look the same are compared by content.

@@ -3,7 +3,6 @@ package restorer
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -37,8 +36,7 @@ type Summary struct {
 	ClosedPath string
 
 	// Newer counts files that were changed after the snapshot's and replaced, or with
-	// IfNewer or IfOutdated left; NewerPath is the first of them, by its path in the snapshot. If a single
-	// file is restored, it is the path on the disk.
+	// IfNewer or IfOutdated left; NewerPath is the first of them, on the disk.
 	Newer     int64
 	NewerPath string
 
@@ -87,11 +85,15 @@ func (r *restoring) fail(path string, t snapshot.Type, err error) {
 	}
 	r.count.Failed.Add(1)
 	r.report.Tell(snapshot.Event{Path: path, Type: t, Action: snapshot.Failed, Err: err})
+	failure := snapshot.Failure{Path: path, Err: err}
+	if r.options.DryRun {
+		failure.At = r.onDisk(path)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sum.Failed++
 	if len(r.sum.Failures) < snapshot.MaxFailures {
-		r.sum.Failures = append(r.sum.Failures, snapshot.Failure{Path: path, Err: err})
+		r.sum.Failures = append(r.sum.Failures, failure)
 	}
 }
 
@@ -127,15 +129,12 @@ func (r *restoring) countNewer(j *restoreJob) {
 		return
 	}
 	j.overNewer = false
-	if r.wanted.Type == snapshot.Dir {
-		r.newer(j.path())
-	} else {
-		r.newer(filepath.Join(r.options.Target, j.spot.name))
-	}
+	r.newer(j.path())
 }
 
 // newer notes a file that was changed after the one in the snapshot.
 func (r *restoring) newer(path string) {
+	path = r.onDisk(path)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.sum.Newer++; r.sum.Newer == 1 || path < r.sum.NewerPath {

@@ -31,9 +31,8 @@ import (
 type Overwrite int
 
 // What to do with what is there. A directory that is to be restored where there
-// is one already is merged in every case; a file or link where a directory is
-// wanted, or an empty directory where something else is wanted, gives way only to
-// Always. A link to a folder stays where a directory is only on the way, or was backed up by name,
+// is one already is merged in every case; for a directory in the way of something else,
+// and the reverse, see intheway.go. A link to a folder stays where a directory is only on the way, or was backed up by name,
 // which goes through links: all that lies behind it would be gone from there.
 const (
 	IfOutdated Overwrite = iota // replace only what an earlier snapshot has; see Options.Past
@@ -82,6 +81,8 @@ type Options struct {
 	Overwrite Overwrite
 	// Past has the earlier snapshots, whose files IfOutdated replaces. That needs Check. With nil, there are none.
 	Past *Past
+	// MadeHere says that this machine has made the snapshot. Where it was made, Past does not count.
+	MadeHere bool
 	// WholeSets updates the folder of a database or repository as IfOutdated does, whatever Overwrite is.
 	WholeSets bool
 	// KeepOlder makes IfOutdated leave whatever differs.
@@ -224,6 +225,9 @@ func (r *Restorer) intoFolder(ctx context.Context, root seal.ChunkID, subpath st
 	if n.Type != snapshot.Dir {
 		run.base = strings.TrimSuffix(run.base, "/"+string(n.Name))
 	}
+	if run.isOrigin(n) {
+		run.options.Past, run.atOrigin = nil, true
+	}
 	run.way = run.ways(ctx, root)
 	run.anchorExcludes(ctx, root)
 	run.chooseOwners(ctx, root, subpath)
@@ -283,6 +287,8 @@ type restoring struct {
 	buf     []byte    // the walk's: for verifying
 	lastDir *place    // the walk's: of the job before
 
+	atOrigin bool // see isOrigin
+
 	runtime []string  // see runtimeIn
 	room    roomTally // the walk's: in a dry run
 
@@ -306,7 +312,7 @@ func newRestoring(src snapshot.Source, o Options) *restoring {
 	var random [4]byte
 	rand.Read(random[:])
 	r := &restoring{
-		src: src, options: o, count: o.Counters, report: snapshot.NewReporter(o.Progress),
+		src: src, options: o, count: o.Counters,
 		asRoot: os.Geteuid() == 0,
 		temp:   tempPrefix + hex.EncodeToString(random[:]) + "-",
 		jobs:   make(chan *restoreJob, aheadRoom),
@@ -315,6 +321,7 @@ func newRestoring(src snapshot.Source, o Options) *restoring {
 		seen:   &seenLinks{files: map[[2]uint64]*seenLink{}},
 		unset:  map[string]int{},
 	}
+	r.report = snapshot.NewReporter(r.withPlaces(o.Progress))
 	r.owners.numeric, r.own = o.NumericIDs, existing(o.Own)
 	r.scope, r.unread = snapshot.NewScope(o.Paths, o.Omitted), snapshot.PathSet(o.Unread)
 	if r.count == nil {

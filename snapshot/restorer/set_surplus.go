@@ -53,8 +53,8 @@ func (r *restoring) goesFromSet(ctx context.Context, x extra, info fs.FileInfo) 
 // gitObject matches the files that git names by their hash. They change no state of a repository until a reference names them.
 // The pack that has taken their place may have been left out of the backup or the restore.
 //
-// SPEC: An object of git that the snapshot lacks stays, and holds nothing back.
-var gitObject = lazy.Regexp(`^/objects/([0-9a-f]{2}/[0-9a-f]{38,62}|pack/pack-[0-9a-f]{40,64}\.[a-z]+)$`)
+// SPEC: An object or shared index of git that the snapshot lacks stays, and holds nothing back.
+var gitObject = lazy.Regexp(`^/objects/([0-9a-f]{2}/[0-9a-f]{38,62}|pack/pack-[0-9a-f]{40,64}\.[a-z]+)$|/sharedindex\.[0-9a-f]{40,64}$`)
 
 func (s *restoredSet) noteOther(rel string) {
 	if s.other == "" {

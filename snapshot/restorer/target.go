@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"holdfast/internal/system/linkguard"
 	"holdfast/snapshot"
@@ -133,6 +134,44 @@ func (d *place) widenTarget() {
 
 // inPlace reports whether the target is the very folder that was backed up.
 func (r *restoring) inPlace() bool { return slices.Contains(r.targetPaths(), r.base) }
+
+// isOrigin reports whether a node is restored where it was backed up, also through a link or a bind mount. A file there
+// that equals an earlier snapshot's was put back on purpose.
+//
+// SPEC: On the machine and at the path where a snapshot was made, whatever differs is later work.
+func (r *restoring) isOrigin(n *snapshot.Node) bool {
+	if !r.options.MadeHere || r.nameOf(n) != string(n.Name) {
+		return false
+	}
+	return r.inPlace() || slices.ContainsFunc(existing([]string{r.options.Target}), func(target fs.FileInfo) bool {
+		source, err := os.Stat(r.base + "/")
+		return err == nil && os.SameFile(source, target)
+	})
+}
+
+// onDisk returns the place in the target of a path in the snapshot.
+func (r *restoring) onDisk(path string) string {
+	rel := strings.TrimPrefix(path, r.base)
+	if r.options.as != "" { // the file's journals have its new name too
+		rel = r.options.as + strings.TrimPrefix(rel, "/"+string(r.wanted.Name))
+	}
+	return filepath.Join(r.options.Target, rel)
+}
+
+// withPlaces gives Event.At to the events of a dry run, and to deletions.
+//
+// SPEC: A dry run names the target's paths.
+func (r *restoring) withPlaces(tell func(snapshot.Event)) func(snapshot.Event) {
+	if tell == nil {
+		return nil
+	}
+	return func(e snapshot.Event) {
+		if r.options.DryRun || e.Action == snapshot.Deleted {
+			e.At = r.onDisk(e.Path)
+		}
+		tell(e)
+	}
+}
 
 // targetPaths returns where the target would be in a snapshot of this machine.
 func (r *restoring) targetPaths() []string { return pathsInSnapshot(r.options.Target) }

@@ -2,7 +2,6 @@ package restorer
 
 import (
 	"context"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -29,6 +28,8 @@ type restoreJob struct {
 	found  fs.FileInfo      // what was in its place when it was judged; nil if nothing was
 	placed fs.FileInfo      // what another snapshot has put there; nil if none has
 	saved  map[string]stamp // by name: what it replaces, as it was when its content was found to be saved
+
+	inTheWay []obstacle // the folder that it replaces, after all that is in it
 
 	unit    *unit   // of a database; nil otherwise
 	follows bool    // it is a journal in a unit
@@ -168,6 +169,9 @@ func (r *restoring) leave(j *restoreJob, why verdict) {
 
 // pretend counts what a dry run would write.
 func (r *restoring) pretend(ctx context.Context, j *restoreJob) {
+	for _, o := range j.inTheWay {
+		r.deleted(r.base+o.rel, o.info)
+	}
 	r.tellLacking(ctx, j)
 	r.countNewer(j)
 	r.renamed(j.path(), j.spot)
@@ -260,10 +264,7 @@ func (r *restoring) judgeFound(ctx context.Context, j *restoreJob, info fs.FileI
 	case r.options.Overwrite == Never:
 		return r.compare(ctx, j, info)
 	case info.IsDir():
-		if r.options.Overwrite == Always {
-			return toWrite, nil
-		}
-		return 0, fmt.Errorf("%w: a directory", snapshot.ErrInTheWay)
+		return r.judgeFolderInTheWay(ctx, j)
 	}
 	return r.judgeOther(ctx, j, info)
 }

@@ -51,7 +51,7 @@ func checkExclusions(snap catalog.Snapshot, o restorer.Options) error {
 func (r *Run) guard(ctx context.Context, p Pass) (restorer.Options, error) {
 	o := restorer.Limit(p.Snapshot.Info, r.withoutHeld(p))
 	o.Check, o.Sync, o.Lost = r.src.Check, true, isLost
-	o.Past = r.pastOf(p.Snapshot)
+	o.Past, o.MadeHere = r.pastOf(p.Snapshot), r.src.madeHere(p.Snapshot)
 	if r.src.Home.Dir != "" {
 		o.Own = slices.Concat(o.Own, r.src.Home.StateDirs())
 	}

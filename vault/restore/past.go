@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"os"
 	"slices"
 
 	"holdfast/snapshot"
@@ -29,6 +30,22 @@ func (r *Run) pastOf(snap catalog.Snapshot) *restorer.Past {
 		})
 	}
 	return r.pasts[snap.Link.CID]
+}
+
+// madeHere reports whether a snapshot is of this machine. Its name counts too, since its home may be lost or new.
+func (s Source) madeHere(snap catalog.Snapshot) bool {
+	if snap.Bucket != "" {
+		return false
+	}
+	host, err := os.Hostname()
+	isThisHost := err == nil && snap.Info.Host == host
+	return isThisHost || snap.Maker() == s.Device
+}
+
+// WouldReplace reports whether a plain restore of one file of a snapshot would lose nothing of an existing file.
+func (s Source) WouldReplace(ctx context.Context, snap catalog.Snapshot, data snapshot.Source, path, file string) bool {
+	sum, err := New(s, Config{}).Write(ctx, Pass{Data: data, Snapshot: snap, Path: path, Options: restorer.Options{Target: file, DryRun: true}})
+	return err == nil && sum.Kept == 0 && sum.Failed == 0 && sum.Files+sum.Skipped > 0
 }
 
 func (s Source) asEarlier(snap catalog.Snapshot) restorer.Earlier {

@@ -21,11 +21,12 @@ import (
 
 // Source is where a restore reads: the network, or disks.
 type Source struct {
-	Read  func(context.Context, catalog.Snapshot, *object.Counters) (catalog.Data, error)
-	Check func(kind seal.Kind, id seal.ChunkID, plain []byte) error
-	Keys  *seal.Keys                              // with them, a restore takes the chunks that a replaced file has; may be nil
-	Home  local.Home                              // whose keys stay as they are; zero if this machine has none
-	Note  func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
+	Read   func(context.Context, catalog.Snapshot, *object.Counters) (catalog.Data, error)
+	Check  func(kind seal.Kind, id seal.ChunkID, plain []byte) error
+	Keys   *seal.Keys                              // with them, a restore takes the chunks that a replaced file has; may be nil
+	Home   local.Home                              // whose keys stay as they are; zero if this machine has none
+	Note   func(context.Context, catalog.Snapshot) // is told what is restored; may be nil
+	Device ident.PublicKey                         // this machine's; zero if it has none
 	// Losses is as in catalog.Examiner. It may be nil.
 	Losses func(context.Context, catalog.Snapshot) []catalog.Loss
 	// Snapshots lists those whose files a restore replaces by default, if they are earlier ones. For a bucket, BucketPast
@@ -45,7 +46,7 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	check := func(kind seal.Kind, id seal.ChunkID, plain []byte) error {
 		return cat.Profile.Keys.Check(kind, id, plain)
 	}
-	src := Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Note: cat.NoteRestore, Losses: cat.Examiner().Losses}
+	src := Source{Read: read, Check: check, Keys: &cat.Profile.Keys, Home: cat.Home, Device: cat.Device(), Note: cat.NoteRestore, Losses: cat.Examiner().Losses}
 	src.Snapshots = func(ctx context.Context) []catalog.Snapshot {
 		all, _ := cat.Snapshots(ctx, catalog.Filter{}) // without a list, files that differ are kept
 		return all

@@ -15,9 +15,10 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
 			"files that are already restored are not fetched again. Of a file that is replaced, only the parts\n" +
 			"that differ are fetched.\n\n" +
-			"Without --overwrite or --delete, a file is replaced only if an earlier snapshot has its very content.\n" +
-			"Any other that differs is kept and named, and the exit code is 3; a terminal asks. A repository or\n" +
-			"database is updated whole or kept whole. What exists also gains no access for group or others.\n" +
+			"Without --overwrite or --delete, a file is replaced only if an earlier snapshot has its very content,\n" +
+			"and never where the snapshot was made. Any other that differs is kept and named, and the exit code\n" +
+			"is 3; a terminal asks. A repository or database is updated whole or kept whole.\n" +
+			"What exists also gains no access for group or others.\n" +
 			"If latest follows a sudden loss, nothing is replaced or deleted until you name a snapshot by its ID.\n\n" +
 			"For a single file, the target can be a file, or a new path with that file's name or extension.\n" +
 			"End a new path with / to get a folder. A file that --include picks replaces only one of its own\n" +

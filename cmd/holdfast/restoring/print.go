@@ -1,6 +1,7 @@
 package restoring
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,12 +17,15 @@ import (
 
 // printItem names what a dry run would delete, and with -vv every item.
 func (r *Restoring) printItem(e snapshot.Event) {
-	switch {
-	case e.Action != snapshot.Deleted || !r.flags.Options.DryRun:
-		tellRestored(r.App, e)
-	default:
-		r.Reportf(wouldDeleteMessage{Action: "deleted", Item: e.Path, Path: cli.PathOf(e.Path), Size: e.Size}, "would delete %s\n", cli.FileName(e.Path))
+	keepsSnapshotPath := r.JSON && e.Action != snapshot.Deleted // programs look it up in the snapshot
+	if e.At != "" && !keepsSnapshotPath && !r.LikeRestic() {
+		e.Path = e.At
 	}
+	if e.Action != snapshot.Deleted || !r.flags.Options.DryRun {
+		tellRestored(r.App, e)
+		return
+	}
+	r.Reportf(wouldDeleteMessage{Action: "deleted", Item: e.Path, Path: cli.PathOf(e.Path), Size: e.Size}, "would delete %s\n", cli.FileName(e.At))
 }
 
 // PrintFailures lists what was not restored, and then what is not as it was.
@@ -29,7 +33,7 @@ func PrintFailures(a *cli.App, sum restorer.Summary) {
 	for _, f := range sum.Failures {
 		path := cli.PathOf(f.Path)
 		m := failureMessage{Error: failureCause{f.Err.Error()}, During: "restore", Item: path.Text, Path: path, damage: damageOf(f.Err)}
-		a.ReportErr(m, func() { a.WarnAs(messages.WarnNotRestored, "%s: %s%v", f.Path, gapsText(f.Err), f.Err) })
+		a.ReportErr(m, func() { a.WarnAs(messages.WarnNotRestored, "%s: %s%v", cmp.Or(f.At, f.Path), gapsText(f.Err), f.Err) })
 	}
 	if more := sum.Failed - int64(len(sum.Failures)); more > 0 {
 		a.WarnAs(messages.WarnNotRestored, "and %d more that could not be restored", more)
