@@ -53,7 +53,7 @@ func TestArchivesUnpack(t *testing.T) {
 	top, nodes := packable(t, m)
 	var asTar, asZip bytes.Buffer
 	must(t, snapshot.TarAs(t.Context(), m.Source(), &top, "/top", &asTar))
-	must(t, snapshot.Zip(t.Context(), m.Source(), &top, "/top", &asZip))
+	must(t, snapshot.Zip(t.Context(), m.Source(), &top, "/top", "a comment", &asZip))
 	for _, c := range []struct {
 		command string
 		archive *bytes.Buffer

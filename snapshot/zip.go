@@ -25,7 +25,8 @@ const (
 var errLargeZip = errors.New("the folder has too many files for a zip; write a tar")
 
 // Zip writes a directory as TarAs does, as an uncompressed zip archive. See ZipHeader for what it keeps.
-func Zip(ctx context.Context, src Source, dir *Node, name string, w io.Writer) error {
+// The comment, which may be empty, makes the archive's last bytes.
+func Zip(ctx context.Context, src Source, dir *Node, name, comment string, w io.Writer) error {
 	z := &zipWriter{src: src, w: zip.NewWriter(w), room: zipRoom}
 	var names []string
 	for _, e := range treepath.Split(name) {
@@ -33,7 +34,7 @@ func Zip(ctx context.Context, src Source, dir *Node, name string, w io.Writer) e
 	}
 	err := z.add(ctx, strings.Join(names, "/"), dir, 0)
 	if err == nil {
-		err = CloseZip(z.w, z.special)
+		err = CloseZip(z.w, z.special, comment)
 	}
 	if err != nil {
 		return fmt.Errorf("write zip: %w", err)
@@ -105,12 +106,13 @@ func (z *zipWriter) addFolder(ctx context.Context, prefix string, tree seal.Chun
 	return fmt.Errorf("%q: %w", prefix, err)
 }
 
-// CloseZip ends an archive, and says in its comment how many nodes had no ZipHeader.
-func CloseZip(z *zip.Writer, special int) error {
+// CloseZip ends an archive, and says before its comment how many nodes had no ZipHeader.
+func CloseZip(z *zip.Writer, special int, comment string) error {
 	if special > 0 {
-		if err := z.SetComment(fmt.Sprintf("Devices, pipes and sockets left out: %d. holdfast restore restores them.", special)); err != nil {
-			return err
-		}
+		comment = fmt.Sprintf("Devices, pipes and sockets left out: %d. holdfast restore restores them. %s", special, comment)
+	}
+	if err := z.SetComment(strings.TrimSpace(comment)); err != nil {
+		return err
 	}
 	return z.Close()
 }

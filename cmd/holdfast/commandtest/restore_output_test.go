@@ -42,7 +42,6 @@ func writeOutput(file outfile.File, content string, failure error) error {
 func TestNamedOutputLosesNothing(t *testing.T) {
 	t.Setenv(cli.EnvHome, t.TempDir())
 	old, fresh, wal := snapshottest.DatabasePage("old"), snapshottest.DatabasePage("new"), snapshottest.WalStart+"sale"
-	const aside = "out.before-restore"
 	for name, c := range map[string]struct {
 		own, written   string // by an earlier run, and by this one
 		before, after  folderContent
@@ -50,24 +49,26 @@ func TestNamedOutputLosesNothing(t *testing.T) {
 		breaks, refuse bool
 	}{
 		"free":            {written: "new", after: folderContent{"out": "new"}},
-		"work":            {written: "new", before: folderContent{"out": "work"}, after: folderContent{"out": "new", aside: "work"}},
+		"work":            {written: "new", before: folderContent{"out": "work"}, refuse: true},
+		"one size":        {written: "new", before: folderContent{"out": "odd"}, refuse: true},
+		"longer":          {written: "new", before: folderContent{"out": "new work"}, refuse: true},
 		"empty":           {written: "new", before: folderContent{"out": ""}, after: folderContent{"out": "new"}},
-		"the same":        {written: "new", before: folderContent{"out": "new", aside: "x"}, after: folderContent{"out": "new", aside: "x"}},
-		"its own":         {own: "older", written: "new", before: folderContent{aside: "x"}, after: folderContent{"out": "new", aside: "x"}},
-		"its own, edited": {own: "old", written: "new", before: folderContent{"out": "odd"}, after: folderContent{"out": "new", aside: "odd"}},
-		"taken":           {written: "new", before: folderContent{"out": "work", aside: "x"}, refuse: true},
-		"taken, one size": {written: "new", before: folderContent{"out": "odd", aside: "x"}, refuse: true},
-		"a failure":       {written: "new", before: folderContent{"out": "work"}, breaks: true},
+		"the same":        {written: "new", before: folderContent{"out": "new"}, after: folderContent{"out": "new"}},
+		"its own":         {own: "older", written: "new", after: folderContent{"out": "new"}},
+		"its own, edited": {own: "old", written: "new", before: folderContent{"out": "odd"}, refuse: true},
+		"another disk":    {own: "old", written: "new", before: folderContent{"out": "first"}, after: folderContent{"out": "new"}},
+		"a failure":       {own: "old", written: "new", before: folderContent{"out": "old"}, breaks: true},
 		"overwritten":     {written: fresh, before: folderContent{"out": old, "out-wal": wal}, overwrite: true, after: folderContent{"out": fresh}},
-		"a crash":         {own: old, written: fresh, before: folderContent{"out-wal": wal}, after: folderContent{"out": fresh, aside: old, aside + "-wal": wal}},
-		"only a journal":  {written: fresh, before: folderContent{"out-wal": wal}, after: folderContent{"out": fresh, aside + "-wal": wal}},
+		"a crash":         {own: old, written: fresh, before: folderContent{"out": old, "out-wal": wal}, refuse: true},
+		"only a journal":  {written: fresh, before: folderContent{"out-wal": wal}, refuse: true},
+		"an idle journal": {own: old, written: fresh, before: folderContent{"out-wal": "", "out-shm": "index"}, after: folderContent{"out": fresh}},
 		"a namesake":      {written: "new", before: folderContent{"out-journal": "diary"}, after: folderContent{"out": "new", "out-journal": "diary"}},
 	} {
 		a, _, _ := clitest.New()
 		dir := t.TempDir()
 		file := outfile.File{App: a, Path: filepath.Join(dir, "out"), Overwrite: c.overwrite}
 		if c.own != "" {
-			if err := writeOutput(file, c.own, nil); err != nil {
+			if err := cmp.Or(writeOutput(file, "first", nil), writeOutput(file, c.own, nil)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -99,9 +100,18 @@ func TestReportOfAKilledRestoreIsItsOwn(t *testing.T) {
 		a, _, _ := clitest.New()
 		f := restoring.Flags{Report: filepath.Join(t.TempDir(), "report")}
 		snapshottest.PutFile(t, f.Report, text)
-		err := f.ReportFile(a).Vacate()
-		if isAside := contentOf(t, filepath.Dir(f.Report))["report.before-restore"] == text; isAside == isOwn || err != nil {
-			t.Errorf("%q: set aside: %v; %v", text, isAside, err)
+		if err := f.ReportFile(a).Vacate(); isOwn != (err == nil) {
+			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+func TestOutputThatIsEditedMeanwhileStays(t *testing.T) {
+	t.Setenv(cli.EnvHome, t.TempDir())
+	a, _, _ := clitest.New()
+	file := outfile.File{App: a, Path: filepath.Join(t.TempDir(), "out")}
+	err := file.Write(0, func(io.Writer) error { return os.WriteFile(file.Path, []byte("work"), 0o600) })
+	if got := contentOf(t, filepath.Dir(file.Path)); err == nil || !maps.Equal(got, folderContent{"out": "work"}) {
+		t.Errorf("the folder has %q; %v", got, err)
 	}
 }

@@ -87,6 +87,10 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 	if err != nil {
 		return snaps.NotInside(err, v.Snapshot)
 	}
+	file := outfile.File{App: a, Path: f.target, Overwrite: f.overwrite}
+	file.IsSaved = func() bool {
+		return n.Type == snapshot.File && v.vault.WouldReplace(ctx, v.Snapshot, v.Source, at, f.target)
+	}
 	write := func(w io.Writer) error { return snapshot.Dump(ctx, v, v.Snapshot.Info.Root, at, w) }
 	if n.Type != snapshot.Dir && f.archive == "zip" {
 		a.WarnNoEffect("archive", "a file is written as it is")
@@ -96,19 +100,32 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 			return errTerminal()
 		}
 		restoring.TellUnread(a, v.Snapshot, at, restorer.Options{})
-		pack := snapshot.TarAs
-		if f.archive == "zip" {
-			pack = snapshot.Zip
+		name, seal := strings.TrimPrefix(at, base), ""
+		if f.target != "" {
+			file.IsSealed, seal = true, outfile.Seal(v.Snapshot.Title())
 		}
-		write = func(w io.Writer) error { return pack(ctx, v, n, strings.TrimPrefix(at, base), w) }
+		write = func(w io.Writer) error { return writeTar(ctx, v, n, name, seal, w) }
+		if f.archive == "zip" {
+			write = func(w io.Writer) error { return snapshot.Zip(ctx, v, n, name, seal, w) }
+		}
 	}
-	if err := f.output(a, n.Size, write); err != nil {
+	if err := output(file, n.Size, write); err != nil {
 		return err
 	}
 	return v.end()
 }
 
-func (f dumpFlags) output(a *cli.App, size int64, write func(io.Writer) error) error {
+// writeTar puts a seal into a block after the archive's end, where no program looks for files.
+func writeTar(ctx context.Context, src snapshot.Source, dir *snapshot.Node, name, seal string, w io.Writer) error {
+	const block = 512
+	if err := snapshot.TarAs(ctx, src, dir, name, w); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, strings.Repeat("\x00", (block-len(seal)%block)%block)+seal)
+	return err
+}
+
+func output(file outfile.File, size int64, write func(io.Writer) error) error {
 	buffered := func(to io.Writer) error {
 		w := bufio.NewWriterSize(to, 256<<10)
 		if err := write(w); err != nil {
@@ -116,8 +133,8 @@ func (f dumpFlags) output(a *cli.App, size int64, write func(io.Writer) error) e
 		}
 		return w.Flush()
 	}
-	if f.target == "" {
-		return buffered(a.Out)
+	if file.Path == "" {
+		return buffered(file.App.Out)
 	}
-	return outfile.File{App: a, Path: f.target, Overwrite: f.overwrite}.Write(size, buffered)
+	return file.Write(size, buffered)
 }

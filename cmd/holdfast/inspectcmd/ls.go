@@ -131,7 +131,7 @@ func (f lsFlags) view(ctx context.Context, a *cli.App, found snaps.Found, ref, s
 		return opened{}, nil, err
 	}
 	data := found.Open(ctx, snap, sub)
-	return opened{data, snap, found.Examiner()}, data.Close, nil
+	return opened{Source: data, Snapshot: snap, examiner: found.Examiner()}, data.Close, nil
 }
 
 // walk passes what is at a path below base to add, without base in its names.

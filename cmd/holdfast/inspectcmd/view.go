@@ -10,6 +10,7 @@ import (
 	"holdfast/snapshot"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
+	"holdfast/vault/restore"
 )
 
 var errStale = errors.New("the bucket may have objects that could not be found")
@@ -19,6 +20,7 @@ type opened struct {
 	snapshot.Source
 	Snapshot catalog.Snapshot
 	examiner catalog.Examiner // zero for a bucket
+	vault    restore.Source
 }
 
 // end returns the error of a command that has read all that it wanted.
@@ -53,7 +55,9 @@ func view(ctx context.Context, a *cli.App, ref, sub string, f catalog.Filter, bu
 			s.Close()
 			return opened{}, nil, err
 		}
-		return opened{Source: b.Lend(), Snapshot: b.Snapshot}, func() { b.Close(); s.Close() }, nil
+		vault := restore.FromCatalog(s.Catalog)
+		vault.BucketPast = b.Past()
+		return opened{Source: b.Lend(), Snapshot: b.Snapshot, vault: vault}, func() { b.Close(); s.Close() }, nil
 	}
 	snap, err := snaps.ToRead(ctx, s, ref, sub, f)
 	if err == nil && ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(f.Paths) == 0 {
@@ -63,7 +67,7 @@ func view(ctx context.Context, a *cli.App, ref, sub string, f catalog.Filter, bu
 		snaps.TellUnmatchedChoices(ctx, s, f, a.Warn)
 		var v *catalog.View
 		if v, err = s.Catalog.Read(ctx, snap, nil); err == nil {
-			return opened{v, snap, s.Catalog.Examiner()}, func() { v.Close(); s.Close() }, nil
+			return opened{v, snap, s.Catalog.Examiner(), restore.FromCatalog(s.Catalog)}, func() { v.Close(); s.Close() }, nil
 		}
 	}
 	s.Close()

@@ -1,9 +1,11 @@
 package outfile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,63 +19,104 @@ import (
 )
 
 // Help describes a flag that names a File.
-const Help = "write to this `file` once all is there; an old one gets the suffix " + asideSuffix
+const Help = "write to this `file` once all is there; one with other work needs --overwrite"
 
 // File is a named output.
 type File struct {
 	App        *cli.App
 	Path       string
-	Overwrite  bool // nothing is set aside
-	SharesFlag bool // --overwrite decides about other files too, so no hint suggests it
+	Overwrite  bool
+	SharesFlag bool        // --overwrite decides about other files too
+	IsSaved    func() bool // reports whether a backup has the old file's content; may be nil
+	IsSealed   bool        // the content ends with a Seal
 }
 
 // AddOverwrite adds the flag for File.Overwrite.
 func AddOverwrite(c *cobra.Command, overwrite *bool) {
-	c.Flags().BoolVar(overwrite, "overwrite", false, "replace an existing file, and set nothing aside")
+	c.Flags().BoolVar(overwrite, "overwrite", false, "replace an existing file, whatever it holds")
 }
 
 // Write makes what fill writes, about size bytes, the content of the file. If it fails, the old file is as it was.
-//
-// SPEC: Once the new file is complete, the old one is renamed aside with its journals, unless holdfast knows it as its own and unchanged.
 func (f File) Write(size int64, fill func(io.Writer) error) error {
 	if !mayBeFile(f.Path) {
 		return atomicfile.WriteStream(f.Path, size, fill) // it words the refusal
 	}
-	if err := f.checkEarly(size); err != nil {
+	if err := f.checkJournals(false); err != nil {
 		return err
 	}
+	before, _ := os.Lstat(f.Path) // nil if nothing is there
+	if !f.mayReplace() {
+		return f.refuseUnlessEqual(before, fill)
+	}
 	staged, hash := stagedPath(f.Path), newHash()
-	err := atomicfile.WriteStream(staged, size, func(w io.Writer) error { return fill(io.MultiWriter(w, hash)) })
+	err := atomicfile.WriteStream(staged, size, func(w io.Writer) error {
+		if f.IsSealed {
+			return writeSealed(io.MultiWriter(w, hash), hash, fill)
+		}
+		return fill(io.MultiWriter(w, hash))
+	})
 	if err != nil {
 		return fmt.Errorf("write %s: %w", f.Path, err)
 	}
-	written := sumOf(hash)
-	if err := f.replaceBy(staged, written); err != nil {
+	if err := f.replaceBy(staged, before); err != nil {
 		return errors.Join(err, linkguard.Remove(staged))
 	}
-	f.remember(written)
+	f.remember(sumOf(hash))
 	return atomicfile.SyncDirIfAble(filepath.Dir(f.Path))
 }
 
-// checkEarly spares a long download that would be refused at its end.
-func (f File) checkEarly(size int64) error {
-	if err := f.checkUnused(); err != nil {
+// refuseUnlessEqual writes nothing. It reads the new content only as far as the old file has it too.
+func (f File) refuseUnlessEqual(info fs.FileInfo, fill func(io.Writer) error) error {
+	if info == nil || !info.Mode().IsRegular() {
+		return f.refuse(f.Path)
+	}
+	file, err := os.Open(f.Path)
+	if err != nil {
+		return f.refuse(f.Path)
+	}
+	defer file.Close()
+	old := &comparer{old: file}
+	err = fill(old)
+	if err != nil && !old.differs {
 		return err
 	}
-	info, err := os.Lstat(f.Path)
-	mayBeEqual := err == nil && info.Size() == size
-	if mayBeEqual || f.takenName() == "" {
-		return nil
+	if old.differs || old.at != info.Size() {
+		return f.refuse(f.Path)
 	}
-	return f.checkAside(f.findOld(false, ""))
+	f.Remember()
+	return nil
 }
 
-func (f File) replaceBy(staged string, written sum) error {
-	if err := f.checkUnused(); err != nil {
+// comparer fails at the first write that differs from a file.
+type comparer struct {
+	old     io.ReaderAt
+	at      int64
+	differs bool
+}
+
+func (c *comparer) Write(p []byte) (int, error) {
+	old := make([]byte, len(p))
+	n, _ := c.old.ReadAt(old, c.at) // what cannot be read differs
+	c.at += int64(n)
+	if !bytes.Equal(old[:n], p) {
+		c.differs = true
+		return 0, fs.ErrExist
+	}
+	return n, nil
+}
+
+// replaceBy looks again at what was judged before the download.
+func (f File) replaceBy(staged string, before fs.FileInfo) error {
+	isDatabase := filesys.FolderByPath(filepath.Dir(staged)).ShowsDatabase(filepath.Base(staged))
+	if err := f.checkJournals(isDatabase); err != nil {
 		return err
 	}
-	isDatabase := filesys.FolderByPath(filepath.Dir(staged)).ShowsDatabase(filepath.Base(staged))
-	return f.displace(f.findOld(isDatabase, written), func() error { return atomicfile.Rename(staged, f.Path) })
+	now, err := os.Lstat(f.Path)
+	isAsBefore := err == nil && before != nil && now.Size() == before.Size() && now.ModTime().Equal(before.ModTime())
+	if !isAsBefore && !f.mayReplace() {
+		return f.refuse(f.Path)
+	}
+	return f.dropJournals(isDatabase, func() error { return atomicfile.Rename(staged, f.Path) })
 }
 
 // Check returns the error with which Vacate would refuse.
@@ -82,10 +125,10 @@ func (f File) Check() error {
 	if !ok {
 		return nil
 	}
-	if err := f.checkUnused(); err != nil {
-		return err
+	if !f.mayReplace() {
+		return f.refuse(f.Path)
 	}
-	return f.checkAside(f.findOld(false, ""))
+	return f.checkJournals(false)
 }
 
 // Vacate is for a caller that writes the file bit by bit, and through links. Afterwards the path has nothing that must
@@ -95,10 +138,10 @@ func (f File) Vacate() error {
 	if !ok {
 		return nil
 	}
-	if err := f.checkUnused(); err != nil {
+	if err := f.Check(); err != nil {
 		return err
 	}
-	return f.displace(f.findOld(false, ""), func() error { return nil })
+	return f.dropJournals(false, func() error { return nil })
 }
 
 // Remember notes that the file is holdfast's own, as it is now.
@@ -107,7 +150,7 @@ func (f File) Remember() {
 	if !ok {
 		return
 	}
-	if content, err := sumOfFile(f.Path); err == nil {
+	if content, _, err := sumOfFile(f.Path); err == nil {
 		f.remember(content)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/zeebo/blake3"
@@ -16,12 +17,13 @@ import (
 	"holdfast/internal/system/atomicfile"
 )
 
-// This file holds the record of the outputs that this machine has written. With it, a nightly command replaces its own
-// file. Without it, that file is set aside once.
+// This file holds how a nightly command knows its own file: by the record of what this machine has written, or by a seal.
 
 const (
 	recordName  = "outputs.json"
 	mostOutputs = 4096
+	mostAtAPath = 32 // several disks may take turns there
+	sumDigits   = 64
 )
 
 // sum is a BLAKE3 hash in hex. The empty one is that of nothing.
@@ -42,17 +44,49 @@ func sumOfText(text string) sum {
 	return sum(hex.EncodeToString(bytes[:]))
 }
 
-func sumOfFile(path string) (sum, error) {
+// sumOfFile also reports whether the file ends with the sum of all bytes before that.
+func sumOfFile(path string) (_ sum, isSealed bool, _ error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return "", err
+		return "", false, err
 	}
 	defer file.Close()
 	h := newHash()
-	if _, err := io.Copy(h, file); err != nil {
-		return "", err
+	body := &withholder{to: h}
+	if _, err := io.Copy(body, file); err != nil {
+		return "", false, err
 	}
-	return sumOf(h), nil
+	isSealed = sumOf(h) == sum(body.last)
+	h.Write(body.last)
+	return sumOf(h), isSealed, nil
+}
+
+// Seal returns the text with which an archive ends. File.Write puts the sum in place of its last digits.
+func Seal(snapshot string) string {
+	return "holdfast " + snapshot + ", BLAKE3 " + strings.Repeat("0", sumDigits)
+}
+
+// writeSealed needs the hash of all that w has got.
+func writeSealed(w io.Writer, written hash.Hash, fill func(io.Writer) error) error {
+	if err := fill(&withholder{to: w}); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, string(sumOf(written)))
+	return err
+}
+
+// withholder passes on all but the last sumDigits bytes.
+type withholder struct {
+	to   io.Writer
+	last []byte
+}
+
+func (w *withholder) Write(p []byte) (int, error) {
+	w.last = append(w.last, p...)
+	passed := max(0, len(w.last)-sumDigits)
+	_, err := w.to.Write(w.last[:passed])
+	w.last = slices.Delete(w.last, 0, passed)
+	return len(p), err
 }
 
 func (f File) outputWith(content sum) output {
@@ -65,14 +99,11 @@ func recordFile() (atomicfile.JSONFile, error) {
 	return atomicfile.JSONFile{Path: filepath.Join(home.Dir, recordName), Limit: 1 << 20, OnDamage: atomicfile.IgnoreDamage, LockWait: 5 * time.Second}, err
 }
 
-// isKnown reports whether the old file has the content that is to be written, or that holdfast has last written there.
-func (f File) isKnown(written sum) bool {
-	content, err := sumOfFile(f.Path)
-	if err != nil {
-		return false
-	}
-	if content == written {
-		return true
+// isOwn reports whether holdfast has written the old file, and it is unchanged.
+func (f File) isOwn() bool {
+	content, isSealed, err := sumOfFile(f.Path)
+	if err != nil || isSealed {
+		return isSealed
 	}
 	record, err := recordFile()
 	if err != nil {
@@ -82,7 +113,7 @@ func (f File) isKnown(written sum) bool {
 	return slices.Contains(outputs, f.outputWith(content))
 }
 
-// remember ignores failures, as on a rescue system without a home: the next run then sets the file aside.
+// remember ignores failures, as on a rescue system without a home.
 // An interrupt does not stop it, since the file is written by then.
 func (f File) remember(content sum) {
 	record, err := recordFile()
@@ -91,7 +122,11 @@ func (f File) remember(content sum) {
 	}
 	latest := f.outputWith(content)
 	_, _ = atomicfile.UpdateJSON(context.Background(), record, func(outputs *[]output) {
-		others := slices.DeleteFunc(*outputs, func(o output) bool { return o.Path == latest.Path })
+		others := slices.DeleteFunc(*outputs, func(o output) bool { return o == latest })
+		isElsewhere := func(o output) bool { return o.Path != latest.Path }
+		if here := slices.DeleteFunc(slices.Clone(others), isElsewhere); len(here) >= mostAtAPath {
+			others = slices.DeleteFunc(others, func(o output) bool { return o == here[0] })
+		}
 		*outputs = append(others[max(0, len(others)+1-mostOutputs):], latest)
 	})
 }

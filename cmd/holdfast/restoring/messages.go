@@ -58,7 +58,7 @@ func (firstMessage) MessageType() string { return "first" }
 // wouldDeleteMessage is printed by restore --delete --dry-run for each item that would be removed.
 type wouldDeleteMessage struct {
 	Action string `json:"action"` // deleted
-	Item   string `json:"item"`   // its path
+	Item   string `json:"item"`   // its path in the target
 	cli.Path
 	Size int64 `json:"size"` // in bytes
 }
@@ -159,6 +159,7 @@ func (reportUnreadMessage) MessageType() string { return "unread" }
 type reportEndMessage struct {
 	ExitCode int                 `json:"exit_code"` // of the command
 	States   map[fileState]int64 `json:"states"`    // the number of items in each state
+	Checksum string              `json:"checksum"`  // the SHA-256 of all earlier lines, in hex
 }
 
 func (reportEndMessage) MessageType() string { return "summary" }

@@ -2,8 +2,12 @@ package restoring
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
+	"io"
 	"path/filepath"
 	"slices"
 
@@ -49,11 +53,12 @@ type report struct {
 	started bool
 	refused error // why it has not started
 	states  map[fileState]int64
+	written hash.Hash
 }
 
 // newReport chooses the report of a restore: the file of --report, or one in the target.
 func newReport(a *cli.App, f Flags) *report {
-	r := &report{app: a, named: f.ReportFile(a), target: f.Options.Target, given: f.target(), whole: f.ReportAll, states: map[fileState]int64{}}
+	r := &report{app: a, named: f.ReportFile(a), target: f.Options.Target, given: f.target(), whole: f.ReportAll, states: map[fileState]int64{}, written: sha256.New()}
 	switch {
 	case f.Report != "" || f.Options.DryRun: // a dry run has no --report
 		r.file = restore.ReportAt(f.Report, r.target, backupflags.HoldsSecret)
@@ -97,7 +102,7 @@ func (r *report) start() error {
 
 func (r *report) write(m cli.Message) {
 	if r.file.Path != "" && r.start() == nil {
-		_ = cli.WriteMessage(r.file, m) // finish gets the error
+		_ = cli.WriteMessage(io.MultiWriter(r.written, r.file), m) // finish gets the error
 	}
 }
 
@@ -184,6 +189,7 @@ func (r *report) finish(end error) error {
 		last.ExitCode = exit.Explain(end).Exit.Code
 	}
 	if r.file.Opened() {
+		last.Checksum = hex.EncodeToString(r.written.Sum(nil))
 		r.write(last)
 	}
 	err := r.file.Close()

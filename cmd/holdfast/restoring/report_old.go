@@ -3,7 +3,11 @@ package restoring
 import (
 	"bufio"
 	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
+	"errors"
+	"io"
 	"os"
 	"slices"
 
@@ -21,21 +25,19 @@ func (f Flags) Output(a *cli.App, path string) outfile.File {
 // ReportFile returns the file of --report. Its Path is empty without that flag.
 func (f Flags) ReportFile(a *cli.App) outfile.File {
 	file := f.Output(a, f.Report)
-	file.Overwrite = file.Overwrite || isCutReport(f.Report)
+	file.IsSaved = func() bool { return isUnchangedReport(f.Report) }
 	return file
 }
 
-// isCutReport reports whether a file is the report of a restore that was killed, and so could not note it as its own.
-func isCutReport(path string) bool {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return false
-	}
+// isUnchangedReport reports whether a regular file is a report that ends with its checksum, or that of a killed restore.
+func isUnchangedReport(path string) bool {
 	file, err := os.Open(path)
 	if err != nil {
 		return false
 	}
 	defer file.Close()
 	lines := bufio.NewReaderSize(file, 1<<20)
+	hash := sha256.New()
 	for count := 0; ; count++ {
 		line, err := lines.ReadSlice('\n')
 		if err != nil { // the last line may be cut anywhere
@@ -44,8 +46,12 @@ func isCutReport(path string) bool {
 			return count > 0 && beginsRight && len(line) < lines.Size()
 		}
 		if !isInnerLine(line) {
-			return false
+			var last reportEndMessage
+			isSummary := json.Unmarshal(line, &last) == nil && last.Checksum == hex.EncodeToString(hash.Sum(nil))
+			_, err := lines.Peek(1)
+			return isSummary && errors.Is(err, io.EOF)
 		}
+		hash.Write(line)
 	}
 }
 

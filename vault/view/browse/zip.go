@@ -93,5 +93,5 @@ func (h *handler) writeZip(ctx context.Context, z *zip.Writer, dir tree.Entry, t
 	if err != nil {
 		return err
 	}
-	return snapshot.CloseZip(z, special)
+	return snapshot.CloseZip(z, special, "")
 }
