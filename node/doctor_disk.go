@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/diskfault"
+	"holdfast/internal/system/diskspace"
 	"holdfast/internal/system/linkguard"
 	"holdfast/node/nodeconfig"
 	"holdfast/node/volume"
@@ -41,7 +42,9 @@ func examineDisks(ctx context.Context, dir string, c nodeconfig.Config, room fun
 		}
 		if v.Name == nodeconfig.MainVolume {
 			found = append(found, examineDisk(ctx, filepath.Join(dir, nodeconfig.VolumeName), more, remedy.NewVolume("if it is lost"))...)
-			found = append(found, judgeInodes(volume.InodesForUnlisted(filepath.Join(dir, nodeconfig.VolumeName)))...)
+			if main := filepath.Join(dir, nodeconfig.VolumeName); volume.FreeOnDisk(main) >= volume.ReservedBytes {
+				found = append(found, judgeInodes(volume.InodesForUnlisted(main))...)
+			}
 			continue
 		}
 		for _, f := range examineDisk(ctx, v.Path, more, remedy.RemoveVolume("if it is lost", v.Name)) {
@@ -66,7 +69,8 @@ func examineDisk(ctx context.Context, folder string, room int64, ifLost remedy.R
 		}
 		return []Finding{bad(checkDisk, remedy.Stepf("%v", remedy.Plan{{Text: "mount the disk"}, ifLost}), "the volume is missing: %v", err)}
 	}
-	if inodes := volume.InodesOnDisk(folder); inodes < volume.ReservedInodes {
+	if diskspace.LacksInodes(folder, volume.ReservedInodes-1) {
+		inodes := volume.InodesOnDisk(folder)
 		return []Finding{bad(checkDisk, volume.AdviceOn(diskfault.ErrNoInodes), "the file system has %d inodes free: no more files can be created", inodes), examineFsync(ctx, folder)}
 	}
 	return []Finding{judgeRoom(volume.FreeOnDisk(folder), room), examineFsync(ctx, folder)}

@@ -126,6 +126,33 @@ func TestVanishedFolderIsNoticedAtOnce(t *testing.T) {
 	}
 }
 
+func TestFileThatCannotBeReplacedStopsNoOtherUpload(t *testing.T) {
+	for _, folder := range layout.FoldersOf(copiedToFolder(t).vault) {
+		w := copiedToFolder(t)
+		all := w.versions(folder)
+		if len(all) == 0 {
+			continue
+		}
+		w.bucket.Lose(all[0])
+		w.bucket.Before = func(r remotetest.Request, name string) error {
+			if r == remotetest.Put && name == all[0].Name {
+				return remote.ErrIrreplaceable
+			}
+			return nil
+		}
+		w.after(day).backup()
+		_, lost, _ := layout.Parse(all[0].Name)
+		if _, err := w.run(Samples); !errors.Is(err, remote.ErrIrreplaceable) || w.record.Complete.IsZero() == lost.Spare {
+			t.Errorf("%s: %v, and the copy is complete as of %v", all[0].Name, err, w.record.Complete)
+		}
+		w.bucket.Before = nil
+		if sent := w.mustRun(Samples).Sent; sent != 1 {
+			t.Errorf("%s: %d objects were left for after the repair", all[0].Name, sent)
+		}
+		w.checkKept(w.promised())
+	}
+}
+
 func TestFailedVerificationStopsNoUploadOrRenewal(t *testing.T) {
 	for _, kind := range []remotetest.Request{remotetest.Get, remotetest.ReadLock, remotetest.List} {
 		for _, failure := range []error{remote.ErrAway, remote.ErrAnswer, context.DeadlineExceeded} {

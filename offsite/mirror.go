@@ -51,6 +51,9 @@ type mirror struct {
 	record destination.Record
 	tally  Tally
 	saved  time.Time
+
+	unreplaced error // why the run could not replace some file
+	gap        error // the same, unless that is only a spare
 }
 
 // Tally counts what a run has done.
@@ -76,7 +79,7 @@ func (m *mirror) update(ctx context.Context, depth Depth) error {
 	}
 	m.wanted = p.wanted()
 	err := m.follow(ctx, p, depth, unread == nil)
-	return cmp.Or(err, m.save(), unread)
+	return cmp.Or(err, m.save(), unread, m.unreplaced)
 }
 
 // follow takes the steps of a run.
@@ -135,6 +138,7 @@ func (m *mirror) storeMissing(ctx context.Context, p *plan, isNewest bool) (lost
 	if lost, err = m.uploadWhatFits(ctx, p); err != nil {
 		return lost, err
 	}
+	lost = cmp.Or(lost, m.gap)
 	checksNote := isFirst || m.hasListed || m.isAsked
 	if checksNote && isNewest {
 		m.withdrawNote(ctx, p)

@@ -81,6 +81,9 @@ func (m *mirror) list(ctx context.Context, p *plan) error {
 			}
 		}
 	}
+	if m.isUnplugged() { // its files would all seem to have damaged inodes
+		return errUnplugged
+	}
 	if err := m.noteTwins(ctx, found); err != nil {
 		return err
 	}

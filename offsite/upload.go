@@ -111,6 +111,14 @@ func (m *mirror) storeOne(ctx context.Context, o layout.Object, content []byte) 
 	}
 	until := m.lockFor(m.wanted.hold(o))
 	v, err := m.store.Put(ctx, m.name(o), content, until)
+	if errors.Is(err, remote.ErrIrreplaceable) { // the rest must still reach the copy
+		return m.change(func() {
+			m.unreplaced = err
+			if !o.Spare {
+				m.gap = err
+			}
+		})
+	}
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,9 @@ var (
 	// ErrFull: no space. Nothing of the shard was kept.
 	ErrFull = errkind.New(errkind.NodeFull, "no space left for shards")
 
+	// ErrUnwritable: the disk is there and not full, but takes no writes. Nothing of the shard was kept.
+	ErrUnwritable = errors.New("the disk is not writable")
+
 	// ErrCorrupt: the shard was here and its bytes are not those that were put. It
 	// is no longer served, and the next call may say ErrNotFound.
 	ErrCorrupt = errors.New("shard is corrupt")

@@ -133,8 +133,7 @@ func look(home string, l seats.Layout, f seats.Folder) Folder {
 	gauge := seats.Gauge{Disk: diskspace.Measure(f.Dir())}
 	found.Free, found.Reserved = gauge.Free, gauge.Reserved()
 	found.isExhausted = gauge.Free < workingRoom
-	inodes, _ := diskspace.Inodes(f.Dir())
-	found.lacksInodes = inodes <= seats.InodesReserve
+	found.lacksInodes = diskspace.LacksInodes(f.Dir(), seats.InodesReserve)
 	if slices.Contains(seats.Unseen(home), f.ID) {
 		found.Fault = Hidden
 		return found

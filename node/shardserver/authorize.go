@@ -298,17 +298,22 @@ func (s *session) look(ctx context.Context, f func(p *volume.Stores) error) erro
 	return s.unlessFailing(ctx, err)
 }
 
-// unlessFailing turns a refusal for lack of room into that of an absent volume, if a fault of the disk is its cause.
+// unlessFailing turns a refused write into the refusal of an absent volume, if a fault of the disk is its cause.
 //
 // SPEC: A node whose disk takes no writes, and is not full, gives refusal 17 in place of 13.
 func (s *session) unlessFailing(ctx context.Context, refusal error) error {
-	if !errors.Is(refusal, store.ErrFull) && !errors.Is(refusal, logs.ErrFull) {
+	isUnwritable := errors.Is(refusal, store.ErrUnwritable)
+	if !isUnwritable && !errors.Is(refusal, store.ErrFull) && !errors.Is(refusal, logs.ErrFull) {
 		return refusal
 	}
 	if fault := s.Volume.Fault(); fault != nil {
 		return fmt.Errorf("%w: %w", store.ErrPaused, fault)
 	}
-	if !diskfault.Of(refusal).IsBroken() {
+	isBroken := diskfault.Of(refusal).IsBroken()
+	if !isBroken && isUnwritable {
+		return fmt.Errorf("%w: its disk takes no writes", store.ErrPaused)
+	}
+	if !isBroken {
 		return refusal
 	}
 	failed, hasPath := errors.AsType[*fs.PathError](refusal)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -20,6 +21,7 @@ import (
 	"holdfast/internal/syncmap"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/directio"
+	"holdfast/internal/system/diskfault"
 	"holdfast/internal/system/linkguard"
 )
 
@@ -29,6 +31,9 @@ const (
 	// partLife is the age at which such a file is taken for a killed writer's. Several vaults may share a folder.
 	partLife = 24 * time.Hour
 )
+
+// ErrIrreplaceable says that a disk takes other files, but cannot write one name.
+var ErrIrreplaceable = errors.New("a damaged file of the copy cannot be replaced until its file system is repaired, as with fsck")
 
 // folder is a Store without versions and locks. It holds its folder open, so a disk that goes away
 // makes writes fail: they never land in the empty mount point.
@@ -67,18 +72,33 @@ func (f *folder) Put(ctx context.Context, name string, content []byte, lockUntil
 	}
 	f.tidy.Do(f.removeOldParts)
 	part := path.Join(partFolder, rand.Text())
-	err := cmp.Or(ctx.Err(), f.makeFolder(partFolder), f.makeFolder(path.Dir(name)))
+	err := cmp.Or(ctx.Err(), f.makeFolder(partFolder))
 	if err == nil {
 		err = f.write(part, f.throttle.reader(ctx, content), len(content))
 	}
 	if err == nil {
-		err = atomicfile.RenameIn(f.root, part, name)
+		err = f.place(part, name)
 	}
 	if err != nil {
 		f.root.Remove(part)
 		return Version{}, err
 	}
 	return Version{Name: name, Size: int64(len(content))}, f.flush(path.Dir(name))
+}
+
+// place gives a file that the disk has just taken its name.
+func (f *folder) place(part, name string) error {
+	err := f.makeFolder(path.Dir(name))
+	if err == nil {
+		err = atomicfile.RenameIn(f.root, part, name)
+	}
+	if err == nil {
+		return nil
+	}
+	if _, old := f.root.Lstat(name); diskfault.Of(old) == diskfault.Failing {
+		return fmt.Errorf("%w: %w", ErrIrreplaceable, old)
+	}
+	return err
 }
 
 // leastDirect is the size from which a file is written past the page cache. A copy is not read again soon.
@@ -176,27 +196,53 @@ func isAbsent(err error) bool {
 
 func (f *folder) List(ctx context.Context, below string) iter.Seq2[Version, error] {
 	return func(yield func(Version, error) bool) {
-		err := fs.WalkDir(f.root.FS(), cmp.Or(strings.TrimSuffix(below, "/"), "."), func(name string, e fs.DirEntry, err error) error {
-			if name == partFolder || name == "lost+found" {
-				return fs.SkipDir
-			}
-			var info fs.FileInfo
-			if err == nil && e.Type().IsRegular() {
-				info, err = e.Info()
-			}
-			switch {
-			case isAbsent(err):
-			case err != nil:
-				return err
-			case info != nil && !yield(Version{Name: name, Size: info.Size(), Uploaded: info.ModTime()}, nil):
-				return fs.SkipAll
-			}
-			return ctx.Err()
-		})
-		if err != nil {
+		if _, err := f.listIn(ctx, cmp.Or(strings.TrimSuffix(below, "/"), "."), yield); err != nil {
 			yield(Version{}, err)
 		}
 	}
+}
+
+// listIn yields the files below a folder by name, and reports whether yield wants more.
+//
+// SPEC: A file with a damaged inode counts as missing, and stops no other upload.
+func (f *folder) listIn(ctx context.Context, dir string, yield func(Version, error) bool) (more bool, _ error) {
+	names, err := f.namesIn(dir)
+	if err != nil && !isAbsent(err) {
+		return false, err
+	}
+	more = true
+	for _, name := range names {
+		name = path.Join(dir, name)
+		info, err := f.root.Lstat(name)
+		switch {
+		case name == partFolder, name == "lost+found", isAbsent(err), diskfault.Of(err) == diskfault.Failing:
+			err = nil
+		case err != nil:
+		case info.IsDir():
+			more, err = f.listIn(ctx, name, yield)
+		case info.Mode().IsRegular():
+			more = yield(Version{Name: name, Size: info.Size(), Uploaded: info.ModTime()}, nil)
+		}
+		if err != nil || !more {
+			return false, err
+		}
+		if err := ctx.Err(); err != nil {
+			return false, err
+		}
+	}
+	return true, ctx.Err()
+}
+
+// namesIn reads no inodes. ReadDir does in a Root, and fails at the first damaged one.
+func (f *folder) namesIn(dir string) ([]string, error) {
+	d, err := f.root.Open(dir + "/.") // a pipe would block
+	if err != nil {
+		return nil, err
+	}
+	defer d.Close()
+	names, err := d.Readdirnames(0)
+	slices.Sort(names)
+	return names, err
 }
 
 func (f *folder) LockedUntil(context.Context, Version) (time.Time, error) { return time.Time{}, nil }

@@ -106,6 +106,8 @@ func TestPutFailsAtEveryStep(t *testing.T) {
 		{syscall.ENOSPC, store.ErrFull},
 		{syscall.EDQUOT, store.ErrFull},
 		{syscall.EIO, syscall.EIO},
+		{syscall.ENODATA, syscall.ENODATA},
+		{syscall.ETIMEDOUT, syscall.ETIMEDOUT},
 	} {
 		for n := 0; ; n++ {
 			s := segment(t, 2*700_000, uint64(n)) // more than one buffer
@@ -138,7 +140,7 @@ func TestPutFailsAtEveryStep(t *testing.T) {
 
 func wantFailedPut(t *testing.T, d *Disk, key store.Key, err, want error) {
 	t.Helper()
-	if !errors.Is(err, want) {
+	if !errors.Is(err, want) || errors.Is(err, store.ErrFull) != errors.Is(want, store.ErrFull) {
 		t.Errorf("put: %v; want %v", err, want)
 	}
 	if _, err := d.Stat(t.Context(), key); !errors.Is(err, store.ErrNotFound) {

@@ -32,15 +32,14 @@ func (d *Disk) Put(ctx context.Context, key store.Key, descriptor []byte, r io.R
 	return nil
 }
 
-// unwritable finds out that a disk which is there takes no writes: for whoever puts, it is as
-// good as full.
+// unwritable finds out that a disk which is there takes no writes.
 func (d *Disk) unwritable(err error) error {
 	var path *fs.PathError
 	var link *os.LinkError
 	if !errors.As(err, &path) && !errors.As(err, &link) || errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrPaused) || probe.KindOf(err) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w: the disk is not writable: %w", store.ErrFull, err)
+	return fmt.Errorf("%w: %w", store.ErrUnwritable, err)
 }
 
 // explain finds the refusal behind an error of the operating system: no space, or

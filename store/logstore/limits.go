@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/store"
 	"holdfast/store/logs"
 	"holdfast/store/probe"
 )
@@ -66,10 +67,13 @@ func (l *lane) room(giver ident.PublicKey, more Load) error {
 	return nil
 }
 
-// unwritable reports a disk that takes no writes as full, as the shelf does.
+// unwritable tells a full disk from one that takes no writes for another reason, as the shelf does.
 func unwritable(err error) error {
-	if probe.KindOf(err) == 0 || errors.Is(err, logs.ErrFull) {
+	switch kind := probe.KindOf(err); {
+	case kind == 0, errors.Is(err, logs.ErrFull):
 		return err
+	case kind == probe.Full:
+		return fmt.Errorf("%w: %w", logs.ErrFull, err)
 	}
-	return fmt.Errorf("%w: the disk is not writable: %w", logs.ErrFull, err)
+	return fmt.Errorf("%w: %w", store.ErrUnwritable, err)
 }

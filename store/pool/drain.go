@@ -123,7 +123,7 @@ func (m *removal) step(ctx context.Context, size int64, move func() error) bool 
 	if err := move(); err != nil {
 		m.left = true
 		m.failed = first(m.failed, err)
-		if errors.Is(err, store.ErrFull) {
+		if errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrUnwritable) {
 			m.full = size
 		}
 	}

@@ -50,7 +50,8 @@ func (l places) take(r *untouched, size int64, put func(s Shelf) error) (at plac
 		if r.failed {
 			err = said // it says nothing about the volume, whatever it wraps
 		}
-		if err == nil || r.read || !errors.Is(err, store.ErrFull) && !errors.Is(err, store.ErrPaused) {
+		isRefused := errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrUnwritable) || errors.Is(err, store.ErrPaused)
+		if r.read || !isRefused {
 			return at, err
 		}
 	}

@@ -38,7 +38,7 @@ type File struct {
 func (f *File) Write(p []byte) (int, error) {
 	if !f.begun {
 		f.begun = true
-		f.direct = len(p) >= minFirstWrite && setDirect(f.File, true) == nil
+		f.direct = len(p) >= minFirstWrite && isOnLocalDisk(f.File) && setDirect(f.File, true) == nil
 	}
 	if !f.direct {
 		return f.File.Write(p)

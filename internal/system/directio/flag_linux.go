@@ -25,3 +25,21 @@ func setDirect(f *os.File, on bool) error {
 	})
 	return errors.Join(err, failed)
 }
+
+// isOnLocalDisk knows file systems by their type. FUSE hands on the pieces of a direct write in any order, which a
+// mount that streams to a server cannot take.
+//
+// SPEC: Direct writes go only to file systems on a local disk.
+func isOnLocalDisk(f *os.File) bool {
+	const zfs, ntfs3 = 0x2fc12fc1, 0x7366746e
+	var st unix.Statfs_t
+	if unix.Fstatfs(int(f.Fd()), &st) != nil {
+		return false
+	}
+	switch uint32(st.Type) {
+	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.BCACHEFS_SUPER_MAGIC, zfs,
+		unix.MSDOS_SUPER_MAGIC, unix.EXFAT_SUPER_MAGIC, ntfs3, unix.OVERLAYFS_SUPER_MAGIC:
+		return true
+	}
+	return false
+}

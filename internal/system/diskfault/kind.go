@@ -3,6 +3,7 @@ package diskfault
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -20,13 +21,14 @@ const (
 	NoInodes             // bytes may be left, but no further file fits
 	ReadOnly             // the system does this to a file system after an error
 	Failing              // the device or its file system reports damage
+	Silent               // the device, or the line to it, does not answer; its data may be sound
 )
 
 // LacksRoom reports whether deleting files helps.
 func (k Kind) LacksRoom() bool { return k == Full || k == NoInodes }
 
 // IsBroken reports whether the disk has to be repaired or replaced.
-func (k Kind) IsBroken() bool { return k == ReadOnly || k == Failing }
+func (k Kind) IsBroken() bool { return k == ReadOnly || k == Failing || k == Silent }
 
 // ErrNoInodes is a syscall.ENOSPC that is known to mean inodes.
 var ErrNoInodes error = noInodesError{}
@@ -43,6 +45,8 @@ func Of(err error) Kind {
 	switch {
 	case isAny(err, failing()):
 		return Failing
+	case isAny(causeAtFile(err), silent()): // sockets have these numbers too
+		return Silent
 	case isAny(err, readOnly()):
 		return ReadOnly
 	case !isAny(err, full()):
@@ -57,6 +61,17 @@ func isAny(err error, numbers []syscall.Errno) bool {
 	return slices.ContainsFunc(numbers, func(n syscall.Errno) bool { return errors.Is(err, n) })
 }
 
+// causeAtFile returns the system's error for a call on a file; nil for other errors.
+func causeAtFile(err error) error {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
+		return failed.Err
+	}
+	if failed, ok := errors.AsType[*os.LinkError](err); ok {
+		return failed.Err
+	}
+	return nil
+}
+
 // lacksInodes asks the file system, since the error's number is the same for bytes and inodes.
 func lacksInodes(err error) bool {
 	if errors.Is(err, ErrNoInodes) {
@@ -66,6 +81,5 @@ func lacksInodes(err error) bool {
 	if !hasPath || !filepath.IsAbs(refused.Path) {
 		return false
 	}
-	free, _ := diskspace.Inodes(filepath.Dir(refused.Path))
-	return free == 0
+	return diskspace.LacksInodes(filepath.Dir(refused.Path), 0)
 }

@@ -2,5 +2,8 @@ package diskfault
 
 import "syscall"
 
-// ofThisSystem returns the numbers for a damaged file system, and for a failing device behind a bridge.
-func ofThisSystem() []syscall.Errno { return []syscall.Errno{syscall.EUCLEAN, syscall.EREMOTEIO} }
+// ofThisSystem returns the numbers for a damaged file system, a failing device behind a bridge and a bad sector.
+// XFS passes the last on, where others report EIO.
+func ofThisSystem() []syscall.Errno {
+	return []syscall.Errno{syscall.EUCLEAN, syscall.EREMOTEIO, syscall.ENODATA}
+}

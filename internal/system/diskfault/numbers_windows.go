@@ -18,3 +18,7 @@ func failing() []syscall.Errno {
 		windows.ERROR_DEVICE_HARDWARE_ERROR, windows.ERROR_FILE_CORRUPT, windows.ERROR_DISK_CORRUPT, syscall.EIO, syscall.EBADMSG,
 	}
 }
+
+func silent() []syscall.Errno {
+	return []syscall.Errno{windows.ERROR_SEM_TIMEOUT, windows.ERROR_NOT_READY, windows.ERROR_DEV_NOT_EXIST}
+}

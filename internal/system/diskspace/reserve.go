@@ -22,6 +22,16 @@ type Disk struct{ Free, Size int64 }
 // user; a very large number if it does not say.
 func Free(path string) int64 { return Measure(path).Free }
 
+// LacksInodes reports whether the file system of path has no more free inodes than a reserve, while bytes are free.
+// Many derive free inodes from free blocks, so the bytes must be more than so many of the largest blocks.
+//
+// SPEC: Inodes are blamed only while bytes are free.
+func LacksInodes(path string, reserve int64) bool {
+	const largestBlock = 1 << 20
+	inodes, _ := Inodes(path)
+	return inodes <= reserve && Free(path)/largestBlock > inodes
+}
+
 // Allow returns an error that is syscall.ENOSPC if n more bytes of scratch files in a folder would take the room that
 // other programs need. It sets nothing aside, so a writer asks again as its file grows.
 func Allow(dir string, n int64) error { return Measure(dir).allow(n) }
