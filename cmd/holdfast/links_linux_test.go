@@ -64,7 +64,7 @@ func TestRootFollowsNoPlantedLink(t *testing.T) {
 		})
 		m.survives([]linkRow{
 			{"config", "restore latest:{}/shop/orders --target config --overwrite always"},
-			{"config", "dump latest:{}/shop/orders --target config"},
+			{"config", "dump latest:{}/shop/orders --target config --overwrite"},
 		})
 		m.write("srv/site/index", "welcome")
 		m.must("backup srv/site")

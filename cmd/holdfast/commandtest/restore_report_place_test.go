@@ -46,7 +46,7 @@ func TestRecoverRefusesEmptyTarget(t *testing.T) {
 func TestReportStaysUntilSnapshotsAreChosen(t *testing.T) {
 	s := &shoptest.Shop{TB: t, Dir: t.TempDir()}
 	s.On("first")
-	const earlier = `{"message_type":"file","path":"yesterday"}`
+	const earlier = `{"message_type":"file","path":"yesterday"}` + "\n"
 	target := t.TempDir()
 	for path, f := range map[string]restoring.Flags{
 		s.Path("outside"):                          {Report: s.Path("outside")},

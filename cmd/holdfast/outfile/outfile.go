@@ -41,6 +41,9 @@ func (f File) Write(size int64, fill func(io.Writer) error) error {
 	if !mayBeFile(f.Path) {
 		return atomicfile.WriteStream(f.Path, size, fill) // it words the refusal
 	}
+	if _, err := linkguard.EvalSymlinks(filepath.Dir(f.Path)); errors.Is(err, linkguard.ErrForeignLink) { // no flag helps
+		return fmt.Errorf("write %s: %w", f.Path, err)
+	}
 	if err := f.checkJournals(false); err != nil {
 		return err
 	}
