@@ -92,10 +92,9 @@ func TestRootsComeBackFromDisks(t *testing.T) {
 	wantText(t, r.recover(0, "--bucket", "_ipfs", "--target", target), "restored 3 of 3 IPFS roots")
 	wantRoots(target)
 	must(t, os.Truncate(target+filmFile, 1000))
-	wantText(t, r.recover(0, "--bucket", "_ipfs", "--target", target), "site.car, present", "film, restored")
-	aside := target + filmFile + ".before-restore" // holdfast cannot tell who has changed it
-	wantFile(t, aside, film.car[:1000])
-	must(t, os.Remove(aside))
+	r.recover(1, "--bucket", "_ipfs", "--target", target) // holdfast cannot tell who has changed it
+	wantFile(t, target+filmFile, film.car[:1000])
+	wantText(t, r.recover(0, "--bucket", "_ipfs", "--target", target, "--overwrite", "if-changed"), "site.car, present", "film, restored")
 	wantRoots(target)
 
 	shards := matching(t, r.disks[0]+"/shards/*/*/*/*")
