@@ -95,7 +95,11 @@ func (c Charter) take(s Step) (Charter, error) {
 	}
 	// SPEC: A step does not change f.
 	if next.Faults() != c.Faults() {
-		return Charter{}, refuseStep("%d members would tolerate %d dishonest ones instead of %d", len(next.Members), next.Faults(), c.Faults())
+		err := refuseStep("%d members would tolerate %d dishonest ones instead of %d", len(next.Members), next.Faults(), c.Faults())
+		if next.Faults() < c.Faults() {
+			err = &Obstacle{Kind: AwaitsNewcomer, Err: err}
+		}
+		return Charter{}, err
 	}
 	return next, nil
 }

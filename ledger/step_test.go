@@ -134,13 +134,29 @@ func TestMembersMakeFewCharters(t *testing.T) {
 	for s.Chain.Len() <= ledger.StepsAYear {
 		s.take(ledger.Step{Kind: ledger.StepRenew})
 	}
-	s.refuses(t, "the 25th step", admission("a"))
-	s.take(ledger.Step{Kind: ledger.StepRenew})
+	if o, ok := ledger.ObstacleOf(s.Chain.CheckSpareStep(s.Now)); !ok || !o.Until.After(s.Now) {
+		t.Errorf("the 25th step is spared by %+v", o)
+	}
+	s.take(admission("a"))
+	s.take(ledger.Step{Kind: ledger.StepReplace, Out: s.Charter.Members[0].Operator, In: operatorOf("a")})
 	if _, w := s.change(nil); w.Waits() {
 		t.Errorf("the owner waits for the members' haste: %v", w.Why())
 	}
 	s.Now = s.Now.Add(365 * 24 * time.Hour)
 	s.take(back)
+	if err := s.Chain.CheckSpareStep(s.Now); err != nil {
+		t.Errorf("a year later: %v", err)
+	}
+}
+
+func TestSecondSeatKeepsTheLimits(t *testing.T) {
+	s := newStreet(4, "a", "b")
+	if err := s.Chain.CheckSecondSeat(operatorOf("a"), operatorOf("b"), s.Now); err != nil {
+		t.Error(err)
+	}
+	if err := s.Chain.CheckSecondSeat(operatorOf("a"), operatorOf("a"), s.Now); !errors.Is(err, ledger.ErrStep) {
+		t.Errorf("one candidate twice: %v", err)
+	}
 }
 
 func TestStrangerJoinsOnlyByAdmission(t *testing.T) {

@@ -22,6 +22,7 @@ const (
 	aboutMandate   = "mandate"   // the members' successor that it is frozen for, see mandate.go
 	aboutTurn      = "turn"      // attempt of the last turn that this member has taken under the charter in force
 	aboutLeave     = "leave "    // followed by an operator: its request to give up its vote
+	aboutBarred    = "barred"    // the operators that get no endorsements, see barred.go
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
 	aboutDisplaced = "displaced" // followed by an entry and a release: numbers, see displaced.go
 	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt

@@ -58,7 +58,7 @@
 //	consented  to trash      by the certificate, which also starts a release there
 //	trash      to permanent  when the trash time is over, or an order ends it
 //	trash      to signed     by an undo in time
-//	trash      to held       by an undo that must wait, or one of another release of the request
+//	trash      to held       by an undo that must wait, one of another release of the request, or one that f+1 members report
 //	trash      to refuted    by an entry under a later charter that contradicts it
 //	held       to signed     by the undo
 //	held       to permanent  when no quorum is possible; so does signed
@@ -93,9 +93,9 @@
 //
 //   - Storage: store, index, files, settle, drafts, packing.
 //   - Voting: lock, lane, view, report, adopt, rollback.
-//   - Deletion: docket, judge, needs, consent, release, undo, holds, releasestate.
+//   - Deletion: docket, judge, needs, consent, release, undo, inherit, holds, releasestate.
 //   - Charter changes: freeze, chain, force, rescue, keys.
-//   - Charter changes by the members: endorse, postpone, leave, mandate, turn.
+//   - Charter changes by the members: endorse, barred, postpone, leave, mandate, turn.
 //   - Who holds which shard: custody, table, placement, moves.
 //   - Lost or damaged databases: memory, forgotten, rebuild.
 //   - Limits: room, shares, idle.

@@ -26,6 +26,7 @@ type Wanted struct {
 type Wish struct {
 	Due    time.Time // since when; zero stands for now
 	Urgent bool      // the vault can bear no further loss, so the step waits for no open request
+	Vacant bool      // the member that loses its vote signs nothing, so the step costs no undo
 }
 
 // Endorse judges a motion and returns this member's endorsement, which binds it to nothing. It refuses
@@ -48,10 +49,13 @@ func (s *Store) Endorse(ctx context.Context, vault ident.CID, m ledger.Motion, o
 		return ident.Signed{}, err
 	}
 	// A renewal ends a freeze, under which no request can be carried out and nothing undone.
-	if step := m.Draft.Step; step.Kind != ledger.StepRenew {
-		if err := v.checkWanted(ctx, now.chain, step, o); err != nil {
-			return ident.Signed{}, err
-		}
+	if step := m.Draft.Step; step.Kind == ledger.StepRenew {
+		err = v.barDriver(m.Stale, now.chain.Current())
+	} else {
+		err = v.checkWanted(ctx, now.chain, step, o)
+	}
+	if err != nil {
+		return ident.Signed{}, err
 	}
 	if err := s.keepOwnKey(next); err != nil {
 		return ident.Signed{}, err

@@ -31,15 +31,25 @@ func (s *Store) FollowUndo(vault ident.CID, certificate []byte, nonce [16]byte, 
 
 // saying counts the members of a charter whose standing about one release is under that charter, and
 // says what is asked.
-func saying(ch ledger.Charter, release ident.CID, nonce [16]byte, answers []ident.Signed, what func(ledger.Standing) bool) int {
-	said := map[ident.PublicKey]bool{}
-	for _, a := range answers {
-		for _, m := range ch.Members {
-			st, err := ledger.VerifyStanding(a, ch, m, nonce, []ident.CID{release})
-			if err == nil && st.Charter == ch.CID() && what(st) {
-				said[m.Operator] = true
+func saying(ch ledger.Charter, release ident.CID, nonce [16]byte, answers []ident.Signed, what func(ledger.Standing) bool) (said int) {
+	for _, st := range standingsOf(ch, []ident.CID{release}, nonce, answers) {
+		if what(st) {
+			said++
+		}
+	}
+	return said
+}
+
+// standingsOf returns the answers about some releases that verify under a charter, at most one of each member.
+func standingsOf(ch ledger.Charter, releases []ident.CID, nonce [16]byte, answers []ident.Signed) (standings []ledger.Standing) {
+	for _, m := range ch.Members {
+		for _, a := range answers {
+			st, err := ledger.VerifyStanding(a, ch, m, nonce, releases)
+			if err == nil && st.Charter == ch.CID() {
+				standings = append(standings, st)
+				break
 			}
 		}
 	}
-	return len(said)
+	return standings
 }

@@ -22,6 +22,7 @@ type releaseState struct {
 	Undone    bool      `cbor:"undone,omitempty"`    // the undo certificate of a quorum is here
 	Refuted   bool      `cbor:"refuted,omitempty"`   // a later charter's entry needs what it takes, or is a target
 	Kept      bool      `cbor:"kept,omitempty"`      // a quorum reports it as undone, so holders keep its shards
+	Late      bool      `cbor:"late,omitempty"`      // the trash time is over at an honest member that has had it for longer
 }
 
 // Events. Those that return a bool report whether they have applied; otherwise they change nothing.
@@ -116,6 +117,13 @@ func (s *releaseState) holdBackInTime(now int64) bool {
 	}
 	s.holdBack(now)
 	return true
+}
+
+// noteLate notes that an honest member's trash time is over, although this member's still runs.
+func (s *releaseState) noteLate() bool {
+	isNews := !s.Late
+	s.Late = true
+	return isNews
 }
 
 // resumeCustody notes that a quorum reports a release as undone which this member holds back.

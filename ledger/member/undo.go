@@ -20,7 +20,7 @@ const plainUndo = 512
 // member's clock since. From then on this member tells holders that it is undone. The
 // same release gets the same word. While the clock is in doubt it is ledger.ErrClockDoubt, and
 // the undo is kept if it may be in time. One in time for snapshots that may be incomplete is
-// ledger.ErrTooLate, and is kept too.
+// ledger.ErrTooLate, and is kept too. So is one that only this member is too new to sign: see holdBackUnsigned.
 func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	v, err := s.voting(vault)
 	if err != nil {
@@ -42,6 +42,9 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 		})
 		return err
 	})
+	if errors.Is(err, ledger.ErrTooLate) {
+		return ident.Signed{}, errors.Join(err, v.holdBackUnsigned(u.Release))
+	}
 	if err != nil {
 		return ident.Signed{}, err
 	}

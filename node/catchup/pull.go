@@ -69,6 +69,8 @@ type Puller struct {
 	late     retryQueue               // undos
 	refused  retryQueue               // releases
 
+	inherited map[ident.CID]inheritance // by vault
+
 	contacts map[ident.CID]contact                       // by vault
 	missed   map[ident.CID]map[ident.PublicKey]time.Time // by vault and node: when a silent member was asked
 }
@@ -108,6 +110,7 @@ func NewPuller(config PullerConfig) *Puller {
 	u.cursors, u.waits = map[pullCursor]pullPlace{}, map[pullCursor]int{}
 	u.hurried, u.damaged, u.caughtUp = map[ident.CID]bool{}, map[ident.CID]bool{}, map[ident.CID]caughtUp{}
 	u.retry, u.missed = pullRetry, map[ident.CID]map[ident.PublicKey]time.Time{}
+	u.inherited = map[ident.CID]inheritance{}
 	u.networks, u.limit = members.NewScheduler(u.Volume, u.Log), pullLimit
 	u.loop = bg.NewLoop("catch up", pullLook, u.tick, bg.AtOnce(), bg.RestsFor(u.Changes, u.untilDue), bg.Log(u.Log))
 	return u
@@ -146,6 +149,7 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, round *members.
 	// Open undos may use up their time in every run, so each of these has its own.
 	var late error
 	for _, step := range []func(context.Context){
+		func(ctx context.Context) { t.inheritUndos(ctx, charter) },
 		func(ctx context.Context) { t.undos(ctx, charter) },
 		t.retryReleases,
 		func(ctx context.Context) { t.followUndos(ctx, charter) },

@@ -150,6 +150,7 @@ func (u *Puller) forget(vaults []ident.CID) {
 	maps.DeleteFunc(u.hurried, func(v ident.CID, _ bool) bool { return !kept[v] })
 	maps.DeleteFunc(u.damaged, func(v ident.CID, _ bool) bool { return !kept[v] })
 	maps.DeleteFunc(u.caughtUp, func(v ident.CID, _ caughtUp) bool { return !kept[v] })
+	maps.DeleteFunc(u.inherited, func(v ident.CID, _ inheritance) bool { return !kept[v] })
 	maps.DeleteFunc(u.contacts, func(v ident.CID, _ contact) bool { return !kept[v] })
 	maps.DeleteFunc(u.missed, func(v ident.CID, _ map[ident.PublicKey]time.Time) bool { return !kept[v] })
 	maps.DeleteFunc(u.cursors, func(c pullCursor, _ pullPlace) bool { return !kept[c.vault] })

@@ -14,7 +14,12 @@ var _ ledgerrpc.Endorser = (*Server)(nil)
 
 // Endorse implements ledgerrpc.Endorser.
 func (l *Server) Endorse(ctx context.Context, vault ident.CID, m ledger.Motion) (ident.Signed, error) {
-	return query(ctx, l, vault, func(p *volume.Stores) (ident.Signed, error) { return p.Member.Endorse(ctx, vault, m, l.Steps) })
+	return query(ctx, l, vault, func(p *volume.Stores) (ident.Signed, error) {
+		if err := p.Member.CheckDriver(vault, ledgerrpc.Asker(ctx), m.Draft.Step); err != nil {
+			return ident.Signed{}, err
+		}
+		return p.Member.Endorse(ctx, vault, m, l.Steps)
+	})
 }
 
 // FreezeFor implements ledgerrpc.Endorser.

@@ -2,6 +2,5 @@
 // members. It has no code besides its tests, and takes from package ledger only the rules of a lane and of starts.
 // Signatures, disks and networks are not here: what is signed is a fact, and a lying member signs everything.
 //
-// There are two seeded searches. One plays a single succession message by message. The other plays years of
-// membership, and takes a succession as one step. docs/contributing/ledger-model.md lists their properties.
+// A seeded search plays a single succession message by message. docs/contributing/ledger-model.md lists its properties.
 package successions
