@@ -119,6 +119,8 @@ func (a *agenda) take(s *member.Store) (due []ledger.Chain) {
 		a.next[vault] = latest
 		if chain, err := s.Chain(vault); err == nil && a.manager.votesIn(chain.Current()) {
 			due = append(due, chain)
+		} else {
+			a.manager.due.forget(vault)
 		}
 	}
 	return due

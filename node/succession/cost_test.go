@@ -23,7 +23,7 @@ const timeForVault = 250 * time.Millisecond
 func changeCost(t *testing.T, vaults int) (bytes int64) {
 	began := time.Now()
 	synctest.Test(t, func(t *testing.T) {
-		s := newStreet(t, 4)
+		s := newStreet(t, 5)
 		defer s.close()
 		s.vault = s.found("the other vault", 0)
 		var all []ident.CID
@@ -33,7 +33,7 @@ func changeCost(t *testing.T, vaults int) (bytes int64) {
 		s.pass(time.Minute)
 		before := s.traffic.Load()
 		s.welcome()
-		hasVote := func(v ident.CID) bool { return len(s.chainOf(v).Current().Members) == 5 }
+		hasVote := func(v ident.CID) bool { return len(s.chainOf(v).Current().Members) == 6 }
 		welcomed := time.Now()
 		for len(all) > 0 {
 			if waited := time.Since(welcomed); waited > time.Minute+time.Duration(vaults)*timeForVault {

@@ -4,6 +4,8 @@
 //
 //	observe.go, presence.go  who has been absent, and who has served again
 //	judge.go, plan.go        which steps this operator wants, and in which order
+//	quorum.go                when a further vote may raise the quorum
+//	due.go                   what holds the steps back, for people
 //	turn.go, agenda.go       when a vault is worked on
 //	notices.go               telling drivers of new settings, and of a request to leave
 //	mandate.go, support.go   collecting vote keys and endorsements

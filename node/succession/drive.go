@@ -27,6 +27,23 @@ type drive struct {
 	signing []ledger.Member                     // that have signed their heads in this turn
 	heads   map[ident.PublicKey]ledger.LaneHead // of this node's ledger, at the last sync
 	memory  driver.Memory
+	failed  map[stepName]*ledger.Obstacle // why steps were not made
+}
+
+// noteFailure remembers for people why a step was not made. Without a named obstacle, too few members have taken part.
+func (d *drive) noteFailure(p planned, err error) {
+	if d.failed == nil {
+		d.failed = map[stepName]*ledger.Obstacle{}
+	}
+	d.failed[nameOf(p.Step)] = orObstacle(err, ledger.AwaitsQuorum)
+}
+
+// orObstacle returns the obstacle in a refusal, or else the refusal as one of a kind.
+func orObstacle(refusal error, kind ledger.ObstacleKind) *ledger.Obstacle {
+	if o, ok := ledger.ObstacleOf(refusal); ok {
+		return o
+	}
+	return &ledger.Obstacle{Kind: kind, Err: refusal}
 }
 
 // errSucceeded ends a drive that finds a later charter in force.
@@ -66,6 +83,9 @@ func (d *drive) run(ctx context.Context, t todo) error {
 		}
 	}
 	if err := d.callRoll(ctx); err != nil {
+		for _, p := range t.steps {
+			d.noteFailure(p, err)
+		}
 		return err
 	}
 	switch done, err := d.completeCertified(ctx); {
@@ -82,6 +102,7 @@ func (d *drive) run(ctx context.Context, t todo) error {
 		if err == nil {
 			return d.enact(ctx, successor)
 		}
+		d.noteFailure(p, err)
 		refused = errors.Join(refused, fmt.Errorf("%s: %w", p.Step.Kind, err))
 		if !d.Now().Before(d.turn.End) { // the next driver has begun
 			break

@@ -3,75 +3,36 @@
 package succession
 
 import (
-	"flag"
-	"fmt"
-	"math/rand/v2"
-	"slices"
-	"testing"
 	"time"
-
-	"holdfast/internal/ident"
-	"holdfast/ledger"
 )
 
-var (
-	seed  = flag.Uint64("seed", 1, "of TestYears")
-	years = flag.Int("years", 1, "that TestYears plays")
-)
-
-// search is a street on which a seed chooses what happens.
-type search struct {
-	*street
-	random   *rand.Rand
-	admitted []ledger.Server // by a quorum, or as founders
-	expelled []*shop
-}
-
-// TestYears plays an event every two months. After each, the vault must come to rest with members that all answer.
-// The seed fixes the events, but not the keys or the order of goroutines:
-//
-//	go test -tags slow ./node/succession -run TestYears -seed 7 -years 4 -v
-func TestYears(t *testing.T) {
-	random := rand.New(rand.NewPCG(*seed, 0))
-	onStreet(t, []int{4, 5, 7}[random.IntN(3)], func(st *street) {
-		s := &search{street: st, random: random}
-		for _, n := range s.shops {
-			s.admitted = append(s.admitted, n.server())
-		}
-		events := s.events()
-		for range 6 * *years {
-			s.keepSpares()
-			e := events[random.IntN(len(events))]
-			t.Logf("%s: %s; %s", s.now().Format(time.DateOnly), e.name, s.describe())
-			e.play()
-			s.settle()
-			s.checkInvariants()
-			s.jump(60 * day)
-		}
-	})
-}
+// This file holds the accidents of the search, and what honest people do.
 
 type event struct {
 	name string
 	play func()
 }
 
-func (s *search) events() []event {
+func (s *search) accidents() []event {
 	return []event{
-		{"a death", func() { s.anyVoter().stop() }},
+		{"a newcomer", func() { s.newcomer() }},
+		{"two newcomers", func() { s.newcomer(); s.newcomer() }},
+		{"a death", s.death},
 		{"as many deaths as the vault bears", s.deaths},
 		{"a short holiday", func() { s.holiday(absentAfter / 2) }},
 		{"a long holiday", func() { s.holiday(replaceLimit) }},
 		{"a split", s.split},
 		{"a rebuild", s.rebuilt},
 		{"a thief with saved keys", func() { s.rebuild(s.anyVoter()) }},
-		{"an operator with puppets", s.puppets},
 		{"skewed clocks and a death", s.skewed},
 		{"a small disk and a death", s.smallDisk},
-		{"a drain", func() { s.anyVoter().drain() }},
-		{"a removal", s.removal},
+		{"a drain", s.drain},
+		{"a removal", func() { s.remove(s.anyVoter()) }},
 		{"a driver that freezes some and dies", s.freezer},
 		{"restarts during a replacement", s.restarts},
+		{"an owner who leaves a request open", s.ownerAway},
+		{"a deletion that stands", s.deletionStands},
+		{"an undo after changes", s.undoAfterChanges},
 	}
 }
 
@@ -93,25 +54,21 @@ func (s *search) newcomer() *shop {
 	return n
 }
 
-// keepSpares has the operators find newcomers, whenever no candidate waits that has never voted.
-func (s *search) keepSpares() {
-	spares := func() (n int) {
-		for _, shop := range s.running() {
-			_, noLedger := shop.manager.chain(s.t.Context(), s.vault)
-			if s.isCandidate(shop) && noLedger != nil && !shop.full.Load() {
-				n++
-			}
-		}
-		return n
+func (s *search) death() { s.anyVoter().stop() }
+
+func (s *search) drain() { s.anyVoter().drain() }
+
+// departure takes a voter out in one of the three ways, and lets the vault come to rest.
+func (s *search) departure(n *shop) {
+	switch s.random.IntN(3) {
+	case 0:
+		n.stop()
+	case 1:
+		n.drain()
+	default:
+		s.remove(n)
 	}
-	if spares() > 0 {
-		return
-	}
-	for range 6 {
-		s.newcomer()
-	}
-	s.await("the newcomers", 2*rotation, func() bool { return spares() > 0 })
-	s.settle()
+	s.awaitHealth()
 }
 
 func (s *search) deaths() {
@@ -152,21 +109,6 @@ func (s *search) rebuilt() {
 	s.admitted = append(s.admitted, n.server())
 }
 
-func (s *search) puppets() {
-	liar := s.anyVoter()
-	puppets := []*shop{s.join(), s.join()}
-	for _, n := range puppets {
-		s.admit(n, append(puppets, liar))
-	}
-	victim := s.anyVoter()
-	liar.expel(victim)
-	s.stays("one operator wants it", 2*rotation)
-	liar.admit(victim.server())
-	for _, n := range puppets {
-		n.stop()
-	}
-}
-
 func (s *search) skewed() {
 	for _, n := range s.running() {
 		n.skew.Store(s.random.Int64N(int64(8*time.Minute)) - int64(4*time.Minute))
@@ -190,16 +132,13 @@ func (s *search) smallDisk() {
 	}
 }
 
-func (s *search) removal() {
-	out := s.anyVoter()
+func (s *search) remove(out *shop) {
 	for _, n := range s.running() {
 		if n != out {
 			n.expel(out)
 		}
 	}
 	s.expelled = append(s.expelled, out)
-	s.await("the expulsion", 3*rotation, func() bool { return !s.charter().Admits(out.Operator.Public()) })
-	out.stop()
 }
 
 func (s *search) freezer() {
@@ -221,47 +160,46 @@ func (s *search) restarts() {
 	}
 }
 
-// settle waits until all members answer and want to stay, and the members have nothing more to do.
-func (s *search) settle() {
-	s.t.Helper()
-	healthy := func() bool {
-		voters := s.voters()
-		return len(voters) == len(s.charter().Members) && !slices.ContainsFunc(voters, func(n *shop) bool { return n.draining.Load() })
-	}
-	s.await("members that all answer", 4*replaceLimit, healthy)
-	for tries, number := 0, int64(0); number != s.charter().Number; tries++ {
-		if tries > 6 {
-			s.t.Fatalf("the members do not stop making charters; %s", s.describe())
-		}
-		number = s.charter().Number
-		s.pass(absentAfter/servePart + time.Duration(len(s.charter().Members)+1)*turn)
-	}
-	s.write()
+func (s *search) ownerAway() {
+	s.request(s.backUp(1))
+	s.hasOpenRequest = true
+	s.departure(s.anyVoter())
+	s.hasOpenRequest = false
 }
 
-func (s *search) checkInvariants() {
-	s.t.Helper()
-	s.checkChains()
-	chain := s.chainOf(s.vault)
-	all := chain.Since(s.vault)
-	for i, ch := range all {
-		for _, server := range ch.Servers() {
-			if !slices.ContainsFunc(s.admitted, server.Same) {
-				s.t.Fatalf("charter %d names a server of %s that no quorum has admitted", ch.Number, server.Name)
-			}
-		}
-		for _, holder := range all[max(i-1, 0)].Holders() {
-			wasExpelled := slices.ContainsFunc(s.expelled, func(n *shop) bool { return n.Operator.Public() == holder })
-			if !ch.Admits(holder) && !wasExpelled {
-				s.t.Fatalf("charter %d takes the shards from operator %s", ch.Number, holder.Short())
-			}
-		}
-		if got, want := protectionOf(ch), protectionOf(all[0]); got != want {
-			s.t.Fatalf("charter %d has %s instead of %s", ch.Number, got, want)
-		}
+// deletionStands has the owner try an undo long after the trash time, when newcomers have only just heard of the deletion.
+func (s *search) deletionStands() {
+	d := s.delete(s.request(s.backUp(1)))
+	s.show(d)
+	s.pass(2 * trashTime)
+	if !s.mayErase(d, nil) {
+		s.fail(spaceIsFreed, "after two trash times")
+	}
+	s.departure(s.anyVoter())
+	s.pass(turn)
+	if words := s.undo(d, nil); words > s.charter().Faults() {
+		s.fail(erasedStays, "%d members sign its undo", words)
+	}
+	s.pass(2 * trashTime)
+	if !s.mayErase(d, nil) {
+		s.fail(spaceIsFreed, "after an undo that came too late")
 	}
 }
 
-func protectionOf(ch ledger.Charter) string {
-	return fmt.Sprint(ch.Faults(), ch.Owner, ch.Identity, ch.Code, ch.Retention, ch.Cooling, ch.Trash, ch.Follow, ident.SumRaw([]byte(ch.Recipient)))
+// undoAfterChanges changes the members as fast as they allow, and undoes a deletion late in its trash time.
+func (s *search) undoAfterChanges() {
+	s.newcomer()
+	s.newcomer()
+	s.rest()
+	d := s.delete(s.request(s.backUp(1)))
+	s.show(d)
+	for range 2 {
+		s.drain()
+		s.pass(trashTime / 3)
+	}
+	liar := s.anyVoter()
+	if words := s.undo(d, liar); words < s.charter().Quorum() {
+		s.fail(undoOutlives, "only %d honest members sign it", words)
+	}
+	s.undone = append(s.undone, d)
 }

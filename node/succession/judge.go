@@ -44,7 +44,11 @@ func (m *Manager) Wants(ctx context.Context, chain ledger.Chain, w member.Wanted
 			return member.Wish{}, fmt.Errorf("%s is not ready to vote: %w", s.Name, err)
 		}
 	}
-	return wish, nil
+	if !raisesQuorum(chain.Current(), w.Step) {
+		return wish, nil
+	}
+	ask := func(ctx context.Context, s ledger.Server) error { return m.askToPrepare(ctx, chain, s) }
+	return wish, m.confirmLargerQuorum(ctx, chain, w.Step.In, ask)
 }
 
 // gainer returns the server that a step gives a vote.
@@ -55,11 +59,12 @@ func gainer(ch ledger.Charter, step ledger.Step) (ledger.Server, bool) {
 	return ch.Candidate(step.In)
 }
 
-// judge returns since when the operator wants a well-formed step, or why it does not.
+// judge returns since when the operator wants a well-formed step, or why it does not. If it will want the step once
+// something else has happened, the error is a ledger.Obstacle.
 func (s situation) judge(w member.Wanted) (member.Wish, error) {
-	due, err := s.judgeCause(w)
-	if err != nil {
-		return member.Wish{}, err
+	due, refusal := s.judgeCause(w)
+	if _, waits := ledger.ObstacleOf(refusal); refusal != nil && !waits {
+		return member.Wish{}, refusal
 	}
 	if candidate, ok := s.chain.Current().Candidate(w.Step.In); ok {
 		ready, err := s.judgeCandidate(candidate)
@@ -68,10 +73,13 @@ func (s situation) judge(w member.Wanted) (member.Wish, error) {
 		}
 		due = later(due, ready)
 	}
+	if refusal != nil {
+		return member.Wish{}, refusal
+	}
 	if due.After(s.now) { // the clock has gone back
 		due = s.now
 	}
-	return member.Wish{Due: due, Urgent: s.bearsNoLoss()}, nil
+	return member.Wish{Due: due, Urgent: s.bearsNoLoss(), Vacant: s.takesVacantVote(w.Step)}, nil
 }
 
 // judgeCause judges all of a step but its candidate.
@@ -86,7 +94,7 @@ func (s situation) judgeCause(w member.Wanted) (due time.Time, err error) {
 			}
 			due = later(due, since)
 		}
-		return due, nil
+		return due, s.judgePace(step)
 	case ledger.StepExpel:
 		if since, ok := s.book.Expels(step.Out); ok {
 			return since, nil
@@ -94,35 +102,39 @@ func (s situation) judgeCause(w member.Wanted) (due time.Time, err error) {
 		return time.Time{}, fmt.Errorf("its operator has not removed %s", step.Out.Short())
 	case ledger.StepReplace, ledger.StepDrop:
 		out, _ := ch.Member(step.Out)
-		if absent := s.watched.of(out.Server(), true); absent.Due > 0 {
+		absent := s.watched.of(out.Server(), true)
+		if absent.Due > 0 {
 			return ledger.Time(absent.Due), nil
 		}
 		if w.Leaves {
 			return ledger.Time(ch.Created), nil
 		}
-		return time.Time{}, fmt.Errorf("%s has not been absent for %s", out.Name, ch.AbsentAfter())
+		err := fmt.Errorf("%s has not been absent for %s", out.Name, ch.AbsentAfter())
+		if s.isGone(out) {
+			err = &ledger.Obstacle{Kind: ledger.AwaitsAbsence, Until: s.now.Add(ch.AbsentAfter() - absent.Silent), Err: err}
+		}
+		return time.Time{}, err
 	case ledger.StepSeat:
-		return ledger.Time(ch.Created), s.judgeFurtherSeat()
+		if raisesQuorum(ch, step) {
+			return ledger.Time(ch.Created), s.judgeLargerQuorum(step.In)
+		}
+		return ledger.Time(ch.Created), nil
 	case ledger.StepRenew:
 	}
 	return time.Time{}, errors.New("no operator decides on that step")
 }
 
-// judgeFurtherSeat keeps the candidates for a member that is to be expelled. That member would otherwise use its own
-// turn to seat one beside itself, and its expulsion would then need more votes.
+// judgePace keeps admissions from using up the charters. Every other step needs an absence, a removal, a
+// request to leave or a lost server, or fills the vote that one of those has freed.
 //
-// SPEC: If the operator has typed a member's removal, the charter in force must be older than a quarter of `absent`.
-func (s situation) judgeFurtherSeat() error {
-	ch := s.chain.Current()
-	if s.now.Sub(ledger.Time(ch.Created)) > ch.AbsentAfter()/expelPart {
+// SPEC: After 24 charters of the members in 365 days, and from number 640 on, only while a member is missing or a holder is to be expelled.
+func (s situation) judgePace(step ledger.Step) error {
+	_, isMissing := s.missingMember()
+	isExpelling := slices.ContainsFunc(s.book.Expelled, func(e admission.Expelled) bool { return s.chain.Current().Admits(e.Operator) })
+	if step.Kind != ledger.StepAdmit || isMissing || isExpelling {
 		return nil
 	}
-	for _, m := range ch.Members {
-		if _, expels := s.book.Expels(m.Operator); expels {
-			return fmt.Errorf("its operator wants a candidate to take the place of %s", m.Name)
-		}
-	}
-	return nil
+	return s.chain.CheckSpareStep(s.now)
 }
 
 // judgeServer judges a server that is to become a candidate, or to get its operator's vote.
@@ -135,7 +147,8 @@ func (s situation) judgeServer(server ledger.Server) (time.Time, error) {
 	since, admitted := s.book.Admits(server)
 	switch {
 	case keepsSeat && s.lost(seat) && !s.book.Rejects(server): // it only needs another vote key
-		return ledger.Time(ch.Created), nil
+		// It has signed nothing since it says so. An earlier time would let it void the requests that are open.
+		return s.now.Add(-s.watched.of(server, true).Silent), nil
 	case keepsSeat:
 		return time.Time{}, fmt.Errorf("%s has its vote", server.Name)
 	case !admitted:
@@ -180,16 +193,32 @@ func (s situation) judgeCandidate(c ledger.Server) (time.Time, error) {
 	if p := s.watched.of(c, false); p.Due > 0 {
 		return ledger.Time(p.Due), nil
 	}
-	return time.Time{}, fmt.Errorf("%s has not served for %s since it lost its vote", c.Name, s.chain.Current().AbsentAfter()/servePart)
+	err := fmt.Errorf("%s has not served for %s since it lost its vote", c.Name, s.chain.Current().AbsentAfter()/servePart)
+	return time.Time{}, &ledger.Obstacle{Kind: ledger.AwaitsCandidate, By: c.Operator, Err: err}
 }
 
-// bearsNoLoss reports whether the loss of one more member would leave no quorum. A member that has only just missed
-// a sample does not count: a restart must not void the owner's requests.
+// isGone reports whether a member signs nothing. One that has only just missed a sample may be restarting.
+func (s situation) isGone(m ledger.Member) bool {
+	return s.lost(m) || s.watched.of(m.Server(), true).Silent >= s.chain.Current().AbsentAfter()/lapsePart
+}
+
+// takesVacantVote reports whether the member that loses its vote in a step signs nothing.
+func (s situation) takesVacantVote(step ledger.Step) bool {
+	out := step.Out
+	if step.Kind == ledger.StepMove {
+		out = step.Servers[0].Operator
+	}
+	m, votes := s.chain.Current().Member(out)
+	return votes && s.isGone(m)
+}
+
+// bearsNoLoss reports whether the loss of one more member would leave no quorum. A member that has got its vote back
+// within a year counts as present: it could otherwise void the owner's requests again, by pretending to be gone.
 func (s situation) bearsNoLoss() bool {
 	ch := s.chain.Current()
 	left := len(ch.Members)
 	for _, m := range ch.Members {
-		if s.lost(m) || s.watched.of(m.Server(), true).Silent >= ch.AbsentAfter()/lapsePart {
+		if s.isGone(m) && len(s.chain.Returns(m.Operator, s.now)) == 0 {
 			left--
 		}
 	}

@@ -25,6 +25,7 @@ type Manager struct {
 
 	presences *presences
 	support   supportCache
+	due       dueBook
 	untold    atomic.Bool // the settings have changed, and the drivers do not know yet
 
 	samples, turns *agenda
@@ -85,6 +86,7 @@ type Puller interface {
 // New returns a Manager that only answers until its loops run.
 func New(config Config) *Manager {
 	m := &Manager{Config: config, presences: loadPresences(config.Dir, config.Log)}
+	m.due.vaults = map[ident.CID]dueInVault{}
 	m.samples = m.newAgenda("observe absences", m.observeAll)
 	m.turns = m.newAgenda("drive successions", m.driveAll)
 	return m

@@ -19,7 +19,12 @@ import (
 func (d *drive) mandate(ctx context.Context, p planned, leaves map[ident.PublicKey]ident.Signed) (ident.Signed, error) {
 	if s, ok := gainer(d.charter, p.Step); ok {
 		if err := d.prepare(ctx, s); err != nil {
-			return ident.Signed{}, fmt.Errorf("prepare %s: %w", s.Name, err)
+			return ident.Signed{}, &ledger.Obstacle{Kind: ledger.AwaitsCandidate, By: s.Operator, Err: fmt.Errorf("prepare %s: %w", s.Name, err)}
+		}
+	}
+	if raisesQuorum(d.charter, p.Step) {
+		if err := d.confirmLargerQuorum(ctx, d.chain, p.Step.In, d.prepare); err != nil {
+			return ident.Signed{}, err
 		}
 	}
 	var motion ledger.Motion
@@ -72,7 +77,7 @@ func (d *drive) endorsed(ctx context.Context, step ledger.Step, motion ledger.Mo
 		}
 	}
 	if len(endorsements) < quorum {
-		return ident.Signed{}, poll.TooFew(answers, len(endorsements), quorum)
+		return ident.Signed{}, &ledger.Obstacle{Kind: ledger.AwaitsOperators, Err: poll.TooFew(answers, len(endorsements), quorum)}
 	}
 	if err := d.claim(ctx); err != nil {
 		return ident.Signed{}, err

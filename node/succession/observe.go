@@ -102,7 +102,8 @@ func (m *Manager) observe(ctx context.Context, vault ident.CID, round *members.R
 		m.Puller.HurryVault(vault) // the others may have a later charter
 	}
 	m.presences.set(vault, before.after(s, ch, returning), times)
-	return nil
+	_, err = m.todo(ctx, chain) // for people, who may ask long before this member's turn
+	return err
 }
 
 // watchedFor returns how much of the time between two samples this node has watched.

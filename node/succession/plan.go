@@ -9,10 +9,11 @@ import (
 	"holdfast/ledger/member"
 )
 
-// planned is a step that this operator wants, and that the chain allows.
+// planned is a step that is due.
 type planned struct {
 	member.Wanted
-	wish member.Wish
+	wish     member.Wish
+	obstacle *ledger.Obstacle // nil if this operator wants the step now, and the rules allow it
 }
 
 // unseats reports whether a member loses its vote, and stays a holder.
@@ -27,8 +28,8 @@ func (p planned) unseats() bool {
 func (s situation) plan(leaving map[ident.PublicKey]bool, spaces func() map[ident.PublicKey]int64) (due []planned) {
 	for _, step := range s.conceivable() {
 		w := member.Wanted{Step: step, Leaves: leaving[step.Out]}
-		if wish, err := s.judge(w); err == nil && s.chain.CheckStep(step, s.now) == nil {
-			due = append(due, planned{Wanted: w, wish: wish})
+		if p, isDue := s.assess(w); isDue {
+			due = append(due, p)
 		}
 	}
 	if len(due) < 2 {
@@ -48,10 +49,27 @@ func (s situation) plan(leaving map[ident.PublicKey]bool, spaces func() map[iden
 	return due
 }
 
+// assess judges a step by the operator's wishes and by the chain, whose refusal outranks the other.
+func (s situation) assess(w member.Wanted) (p planned, isDue bool) {
+	wish, unwanted := s.judge(w)
+	obstacle, waits := ledger.ObstacleOf(unwanted)
+	if unwanted != nil && !waits {
+		return planned{}, false
+	}
+	if refusal := s.chain.CheckStep(w.Step, s.now); refusal != nil {
+		obstacle, waits = ledger.ObstacleOf(refusal)
+		return planned{Wanted: w, obstacle: obstacle}, waits
+	}
+	return planned{Wanted: w, wish: wish, obstacle: obstacle}, true
+}
+
 // conceivable returns every step that names the book's servers, and the charter's members and candidates.
 func (s situation) conceivable() (steps []ledger.Step) {
 	ch := s.chain.Current()
 	for _, a := range s.book.Admitted {
+		if candidate, _ := ch.Candidate(a.Operator); candidate == a.Server {
+			continue
+		}
 		kind := ledger.StepAdmit
 		if seat, votes := ch.Member(a.Operator); votes && !seat.Server().Same(a.Server) {
 			kind = ledger.StepMove

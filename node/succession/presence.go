@@ -21,8 +21,7 @@ import (
 // Parts of a vault's absent-after.
 const (
 	servePart = 4  // a former member serves so long before it votes again
-	expelPart = 4  // an expulsion has so long to take a candidate
-	lapsePart = 10 // a former member that is silent for so long begins anew
+	lapsePart = 10 // a server that is silent for so long has not merely been restarted
 )
 
 // presence is what this node has seen of one server in one vault. A member that answers has none.

@@ -145,7 +145,7 @@ func TestAbsenceCountsOnlyTimeInContact(t *testing.T) {
 }
 
 func TestAbsentMemberServesBeforeItVotesAgain(t *testing.T) {
-	onStreet(t, 5, func(s *street) {
+	onStreet(t, 6, func(s *street) {
 		away := s.shops[0]
 		away.stop()
 		s.await("the drop", replaceLimit, func() bool { return !s.votes(away) })
@@ -195,19 +195,85 @@ func TestRemovedOperatorIsExpelled(t *testing.T) {
 	})
 }
 
-func TestAFurtherSeatWaitsForAnExpulsionOnlyForAWhile(t *testing.T) {
+func TestQuorumRisesOnlyForTwoCandidates(t *testing.T) {
 	onStreet(t, 4, func(s *street) {
-		judge, out, newcomer := s.shops[1], s.shops[0], s.welcome()
-		newcomer.full.Store(true)
-		s.await("its admission", 2*rotation, func() bool { return s.isCandidate(newcomer) })
-		judge.expel(out)
-		seat := member.Wanted{Step: ledger.Step{Kind: ledger.StepSeat, In: newcomer.Operator.Public()}}
-		if _, err := judge.manager.situation(s.chainOf(s.vault)).judge(seat); err == nil {
-			t.Error("the candidate may sit beside the member that it is to replace")
+		first := s.welcome()
+		seat := ledger.Step{Kind: ledger.StepSeat, In: first.Operator.Public()}
+		s.await("its admission", rotation, func() bool { return s.isCandidate(first) })
+		s.stays("it is the only candidate", rotation)
+		s.wantDue(ledger.StepSeat, ledger.AwaitsSecond)
+
+		second := s.join()
+		second.full.Store(true)
+		s.admit(second, s.voters())
+		s.await("the second admission", rotation, func() bool { return s.isCandidate(second) })
+		s.stays("the second candidate has no space", rotation)
+		s.refusesToEndorse(seat)
+
+		s.shops[3].stop()
+		second.full.Store(false)
+		check(must(s.driveOf(s.shops[0])).prepare(s.t.Context(), second.server()))
+		s.refusesToEndorse(seat) // before any sample has missed the member
+		s.stays("a member is missing", rotation)
+		s.wantDue(ledger.StepSeat, ledger.AwaitsMember)
+
+		s.shops[3].start()
+		s.await("both votes", rotation, func() bool { return s.votes(first) && s.votes(second) })
+	})
+}
+
+// refusesToEndorse is refuses for a driver that checks nothing itself.
+func (s *street) refusesToEndorse(step ledger.Step) {
+	s.t.Helper()
+	if _, err := must(s.driveOf(s.voters()[0])).endorsed(s.t.Context(), step, ledger.Motion{}); !errors.Is(err, poll.ErrNoQuorum) {
+		s.t.Fatalf("a motion to %s: %v", step.Kind, err)
+	}
+}
+
+func TestNoCandidateSitsBesideAMemberThatIsToBeExpelled(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		for _, n := range s.shops[1:3] {
+			n.expel(s.shops[0])
 		}
-		s.pass(absentAfter / expelPart)
-		if _, err := judge.manager.situation(s.chainOf(s.vault)).judge(seat); err != nil {
-			t.Errorf("a removal without a majority holds the seat back: %v", err)
+		newcomer := s.welcome()
+		s.welcome()
+		s.await("the admissions", rotation, func() bool { return s.isCandidate(newcomer) })
+		s.stays("two of four have typed a removal", 2*rotation)
+		s.wantDueAt(s.shops[1], ledger.StepExpel, ledger.AwaitsOperators)
+	})
+}
+
+func TestAdmissionsLeaveChartersForReplacements(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		for range ledger.StepsAYear {
+			n := s.join()
+			n.full.Store(true)
+			s.admit(n, s.voters())
+			s.await("an admission", rotation, func() bool { return s.isCandidate(n) })
+			n.stop()
+		}
+		needed := s.welcome()
+		s.stays("the vault needs no newcomer", rotation)
+		s.wantDue(ledger.StepAdmit, ledger.AwaitsLimit)
+		s.shops[0].stop()
+		s.await("the replacement", replaceLimit, func() bool { return s.votes(needed) })
+	})
+}
+
+func TestRebuiltServersDoNotWaitForTheTrash(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		d := s.delete(s.request(s.backUp(1)))
+		s.show(d)
+		for _, n := range s.shops[:2] {
+			s.rebuild(n)
+			s.admit(n, s.shops)
+			s.await("the vote of a rebuilt server", turn, func() bool { return s.votes(n) })
+		}
+		s.pass(time.Minute)
+		s.show(d)
+		s.pass(time.Minute)
+		if words := s.undo(d, nil); words != 4 {
+			t.Errorf("%d members sign the undo", words)
 		}
 	})
 }

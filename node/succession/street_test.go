@@ -26,6 +26,7 @@ var showLogs = flag.Bool("logs", false, "print what the nodes log")
 
 const (
 	absentAfter = 150 * time.Minute
+	trashTime   = time.Hour
 	turn        = 15 * time.Minute
 	rotation    = 6 * turn
 	day         = 24 * time.Hour
@@ -45,6 +46,9 @@ type street struct {
 	owner   ident.PrivateKey
 	vault   ident.CID   // the one that stories are about
 	written []ident.CID // its owner's entries that are final
+	device  *ledgertest.Lane
+
+	afterPass func() // may be nil
 }
 
 // onStreet runs a story with some founders, and a vault of theirs.
@@ -87,6 +91,9 @@ func (s *street) now() time.Time { return time.Now().Add(time.Duration(s.ahead.L
 func (s *street) pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
+	if s.afterPass != nil {
+		s.afterPass()
+	}
 }
 
 // jump sets all clocks on. No loop runs in between.
@@ -237,6 +244,9 @@ func (s *street) found(name string, absent time.Duration) ident.CID {
 	first := v.Draft(name)
 	first.V = ledger.CharterV3
 	first.Follow.AbsentAfter = int64(absent / time.Second)
+	first.Retention = 0
+	first.Cooling = 0
+	first.Trash = int64(trashTime / time.Second)
 	nonce := ledger.KeyNonce(ident.SumRaw([]byte(name)))
 	for i, m := range first.Members {
 		n := s.shopOf(m.Node)
@@ -270,10 +280,17 @@ func (s *street) driveOf(n *shop) (*drive, error) {
 	return d, d.callRoll(s.t.Context())
 }
 
-// tryWrite has the owner enrol a device. It borrows a member's ledger and connections.
-func (s *street) tryWrite() error {
+// ownersDrive lends the owner a member's ledger and connections.
+func (s *street) ownersDrive() (*drive, error) {
 	voters := s.voters()
-	d, err := s.driveOf(voters[slices.IndexFunc(voters, func(n *shop) bool { return n.side.Load() == 0 })])
+	return s.driveOf(voters[slices.IndexFunc(voters, func(n *shop) bool { return n.side.Load() == 0 })])
+}
+
+func deviceKey(i int) ident.PrivateKey { return ledgertest.Key(fmt.Sprint("device ", i)) }
+
+// tryWrite has the owner enrol a device.
+func (s *street) tryWrite() error {
+	d, err := s.ownersDrive()
 	if err != nil {
 		return err
 	}
@@ -281,7 +298,7 @@ func (s *street) tryWrite() error {
 	lane := v.OwnerLane()
 	lane.Height = d.heads[d.charter.Owner].Height
 	lane.Head = d.heads[d.charter.Owner].Entry
-	step := lane.Enrol(v.Grant(ledgertest.Key(fmt.Sprint("device ", len(s.written))), ledger.Full))
+	step := lane.Enrol(v.Grant(deviceKey(len(s.written)), ledger.Full))
 	link := ledger.Link{V: 1, Entry: step.Signed, Body: step.Body}
 	decision, err := d.driver().Offer(ledger.LaneWriter(s.owner), step.Entry, link).Run(s.t.Context())
 	if err == nil {

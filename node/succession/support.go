@@ -2,6 +2,7 @@ package succession
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -123,12 +124,13 @@ func named(ch ledger.Charter, step ledger.Step) []ledger.Server {
 	return step.Servers
 }
 
-// supported returns the steps that a quorum may endorse. Admissions come first as one step, since each charter counts
-// toward the yearly limit, and then one by one, since a liar may have promised its endorsement for one of them.
-func (a answers) supported(chain ledger.Chain, steps []planned) (kept []planned) {
+// supported returns the steps that a quorum may endorse. Admissions come first as one step, since the charters
+// are limited, and then one by one, since a liar may have promised its endorsement for one of them.
+func (d *drive) supported(a answers, steps []planned) (kept []planned) {
 	var together planned
 	for _, p := range steps {
-		if !a.support(chain, p.Step) {
+		if err := a.checkSupport(d.chain, p.Step); err != nil {
+			d.noteFailure(p, err)
 			continue
 		}
 		kept = append(kept, p)
@@ -139,7 +141,7 @@ func (a answers) supported(chain ledger.Chain, steps []planned) (kept []planned)
 		more.Step.Servers = slices.Concat(together.Step.Servers, p.Step.Servers)
 		slices.SortFunc(more.Step.Servers, func(x, y ledger.Server) int { return x.Operator.Compare(y.Operator) })
 		more.wish.Due = later(p.wish.Due, together.wish.Due)
-		if a.support(chain, more.Step) {
+		if a.checkSupport(d.chain, more.Step) == nil {
 			together = more
 		}
 	}
@@ -149,22 +151,32 @@ func (a answers) supported(chain ledger.Chain, steps []planned) (kept []planned)
 	return kept
 }
 
-// support reports whether the servers of a step answer, and a quorum has the settings that it needs.
-func (a answers) support(chain ledger.Chain, step ledger.Step) bool {
+// checkSupport returns nil if the servers of a step answer, and a quorum has the settings that it needs.
+func (a answers) checkSupport(chain ledger.Chain, step ledger.Step) error {
 	ch := chain.Current()
 	for _, s := range named(ch, step) {
 		if _, answered := a[s.Node]; !answered {
-			return false
+			return &ledger.Obstacle{Kind: ledger.AwaitsCandidate, By: s.Operator, Err: fmt.Errorf("%s does not answer", s.Name)}
 		}
 	}
-	willing := 0
+	answering, willing := 0, 0
 	for _, m := range ch.Members {
 		told, answered := a[m.Node]
-		if answered && chain.InBase(m) && wouldEndorse(told, ch, step) {
+		if !answered {
+			continue
+		}
+		answering++
+		if chain.InBase(m) && wouldEndorse(told, ch, step) {
 			willing++
 		}
 	}
-	return willing >= ch.Quorum()
+	switch {
+	case answering < ch.Quorum():
+		return &ledger.Obstacle{Kind: ledger.AwaitsQuorum, Err: fmt.Errorf("only %d members answer", answering)}
+	case willing < ch.Quorum():
+		return &ledger.Obstacle{Kind: ledger.AwaitsOperators, Err: fmt.Errorf("only %d members want it", willing)}
+	}
+	return nil
 }
 
 // wouldEndorse reports whether an operator's settings allow a step.

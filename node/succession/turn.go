@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -44,10 +43,9 @@ func (m *Manager) driveAll(ctx context.Context, due []ledger.Chain) {
 	for _, chain := range due {
 		isTurn, next := m.turnIn(chain.Current())
 		m.turns.postpone(chain.ID(), next)
-		if !isTurn && !m.Leaving() {
-			continue
-		}
-		if t, err := m.todo(ctx, chain); err == nil && !t.isEmpty() {
+		t, err := m.todo(ctx, chain) // out of turn too, for people
+		mayAct := isTurn || m.Leaving()
+		if err == nil && mayAct && !t.isEmpty() {
 			vaults = append(vaults, chain.ID())
 		}
 	}
@@ -79,7 +77,7 @@ func (m *Manager) turnIn(ch ledger.Charter) (isTurn bool, next time.Time) {
 	return t.End.Sub(now) > min(length/tailPart, longestTail), t.Start.Add(time.Duration(len(ch.Members)) * length)
 }
 
-// todo reads what is to be done. It asks no other node.
+// todo reads what is to be done, and notes what is held back. It asks no other node.
 func (m *Manager) todo(ctx context.Context, chain ledger.Chain) (t todo, err error) {
 	s := m.situation(chain)
 	err = m.Volume.Use(ctx, func(p *volume.Stores) (err error) {
@@ -91,9 +89,19 @@ func (m *Manager) todo(ctx context.Context, chain ledger.Chain) (t todo, err err
 		for operator := range t.leaves {
 			leaving[operator] = true
 		}
-		t.steps = slices.DeleteFunc(s.plan(leaving, m.Directory.Spaces), func(step planned) bool {
-			return p.Member.CheckPostponed(chain.ID(), step.Step, step.wish) != nil
-		})
+		due := s.plan(leaving, m.Directory.Spaces)
+		for i, step := range due {
+			if step.obstacle != nil {
+				continue
+			}
+			refusal := p.Member.CheckPostponed(chain.ID(), step.Step, step.wish)
+			if refusal == nil {
+				t.steps = append(t.steps, step)
+				continue
+			}
+			due[i].obstacle = orObstacle(refusal, ledger.AwaitsOperators)
+		}
+		m.due.note(chain.Current(), due)
 		return nil
 	})
 	return t, err
@@ -120,8 +128,9 @@ func (m *Manager) takeTurn(ctx context.Context, vault ident.CID) error {
 		return err
 	}
 	d := &drive{Manager: m, chain: chain, charter: chain.Current(), turn: chain.Current().Turn(m.Now())}
+	defer func() { m.due.noteFailures(d.charter, d.failed) }()
 	if t.frozenFor.IsZero() {
-		t.steps = d.askSupport(ctx, t.steps).supported(chain, t.steps)
+		t.steps = d.supported(d.askSupport(ctx, t.steps), t.steps)
 	}
 	if t.isEmpty() {
 		return nil

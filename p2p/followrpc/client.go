@@ -25,6 +25,20 @@ func (c Client) Admissions(ctx context.Context, node ident.PublicKey, circles bo
 	return a, nil
 }
 
+// Due returns the steps that a member finds due in a vault; for the zero value, in all of its vaults. A node that
+// lacks the verb refuses with rpc.ErrBadRequest.
+func (c Client) Due(ctx context.Context, node ident.PublicKey, vault ident.CID) ([]DueStep, error) {
+	parts, err := c.ask(ctx, node, request{Verb: verbDue, Vault: vault})
+	if err != nil {
+		return nil, err
+	}
+	var d dueSteps
+	if len(parts) != 1 || wire.Decode(parts[0], &d) != nil || !d.valid() {
+		return nil, fmt.Errorf("%w: its due steps are missing or malformed", rpc.ErrProtocol)
+	}
+	return d.Steps, nil
+}
+
 // Prepare has a node pull a ledger, and returns nil once it says that it can take a vote.
 func (c Client) Prepare(ctx context.Context, node ident.PublicKey, p Progress) error {
 	_, err := c.ask(ctx, node, request{Verb: verbPrepare, Progress: p})

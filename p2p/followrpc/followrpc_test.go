@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,6 +19,7 @@ import (
 // fixed answers always the same.
 type fixed struct {
 	told    Admissions
+	due     []DueStep
 	refusal error
 }
 
@@ -25,6 +27,8 @@ func (f fixed) Admissions(context.Context, bool) Admissions              { retur
 func (f fixed) Prepare(context.Context, ident.PublicKey, Progress) error { return f.refusal }
 func (f fixed) Changed(ident.PublicKey)                                  {}
 func (f fixed) Leave(context.Context, ident.CID, ident.Signed) error     { return f.refusal }
+
+func (f fixed) Due(ident.CID) []DueStep { return f.due }
 
 func serve(t *testing.T, b Backend) (Client, ident.PublicKey) {
 	net := pipenet.New()
@@ -57,6 +61,25 @@ func TestAdmissionsArriveOnlyIfWellFormed(t *testing.T) {
 		spoil(&told)
 		client, node := serve(t, fixed{told: told})
 		if _, err := client.Admissions(t.Context(), node, true); !errors.Is(err, rpc.ErrProtocol) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestDueStepsArriveOnlyIfWellFormed(t *testing.T) {
+	step := DueStep{Kind: ledger.StepDrop, Operator: ledgertest.Key("out").Public(), Obstacle: ledger.AwaitsTrash, Until: 7, Vaults: 2}
+	client, node := serve(t, fixed{due: []DueStep{step}})
+	if got, err := client.Due(t.Context(), node, ident.CID{}); err != nil || !slices.Equal(got, []DueStep{step}) {
+		t.Errorf("%+v, %v", got, err)
+	}
+	for name, due := range map[string][]DueStep{
+		"long kind": {{Kind: ledger.StepKind(strings.Repeat("x", 1000)), Vaults: 1}},
+		"no time":   {{Until: -1, Vaults: 1}},
+		"no vaults": {{}},
+		"too many":  slices.Repeat([]DueStep{step}, MaxDue+1),
+	} {
+		client, node := serve(t, fixed{due: due})
+		if _, err := client.Due(t.Context(), node, ident.CID{}); !errors.Is(err, rpc.ErrProtocol) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -18,6 +18,7 @@ const (
 	verbPrepare    = "prepare"
 	verbChanged    = "changed"
 	verbLeave      = "leave"
+	verbDue        = "due"
 
 	maxAdmissions = 4 << 20 // bytes of the answer's part
 )
@@ -51,6 +52,8 @@ type Backend interface {
 	Changed(peer ident.PublicKey)
 	// Leave stores a member's request to give up its vote.
 	Leave(ctx context.Context, vault ident.CID, request ident.Signed) error
+	// Due returns at most MaxDue steps that are due in a vault; for the zero value, in all of the node's vaults.
+	Due(vault ident.CID) []DueStep
 }
 
 // Progress says how far a member's ledger of a vault is.

@@ -24,7 +24,9 @@ func (s server) answer(ctx context.Context, x *rpc.Exchange, frame []byte) error
 	var err error
 	switch r.Verb {
 	case verbAdmissions:
-		return s.admissions(ctx, x, r.Circles)
+		return answerWith(x, s.Admissions(ctx, r.Circles))
+	case verbDue:
+		return answerWith(x, dueSteps{Steps: s.Due(r.Vault)})
 	case verbPrepare:
 		err = s.Prepare(ctx, x.Peer(), r.Progress)
 	case verbChanged:
@@ -40,8 +42,9 @@ func (s server) answer(ctx context.Context, x *rpc.Exchange, frame []byte) error
 	return x.Answer(answer{})
 }
 
-func (s server) admissions(ctx context.Context, x *rpc.Exchange, circles bool) error {
-	part, err := wire.Encode(s.Admissions(ctx, circles))
+// answerWith answers with one part.
+func answerWith[T Admissions | dueSteps](x *rpc.Exchange, told T) error {
+	part, err := wire.Encode(told)
 	if err != nil {
 		return err
 	}
