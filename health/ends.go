@@ -16,7 +16,7 @@ import (
 
 func (f Facts) ofEnds() (all []concern.Concern) {
 	for _, n := range NoticesOf(f.Ends) {
-		c := warning(RunsOut, string(n[0].Kind)+prose.Mark(n[0].Over, "/over"), n.Text(), n.Next(f.Charter))
+		c := warning(RunsOut, string(n[0].Kind)+prose.Mark(n[0].Over, "/over"), n.Text(), f.nextForEnd(n))
 		switch n[0].Kind {
 		case holders.EndDeparture:
 			c.Kind = OperatorLeaving
@@ -41,7 +41,7 @@ func (f Facts) PlanForEnds(s status.Step) remedy.Plan {
 		isOnlyAboutThem := asksOperators && len(s.Names) > 0 && len(s.Servers) == 0 && !slices.ContainsFunc(s.Names, stays)
 		explainsNames, explainsRoom := hasEnded && isOnlyAboutThem, hasEvicted && s.Kind == status.StepMoreSpace
 		if explainsNames || explainsRoom {
-			return remedy.Plan{n.Next(f.Charter)}
+			return remedy.Plan{f.nextForEnd(n)}
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/due"
 	"holdfast/p2p/poll"
 	"holdfast/placement/holdings"
 	"holdfast/placement/margin"
@@ -52,6 +53,7 @@ type Facts struct {
 	Evidence   []status.Accusation
 	Closed     bool          // the vault is in a closed network
 	Due        []follow.Item // what that network asks of the charter, the most urgent first
+	Steps      []due.Step    // what the members of a following vault have to change
 	Growth     follow.Growth
 	Readiness  charters.Readiness
 	Handover   Handover

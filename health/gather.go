@@ -74,6 +74,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Sources, err = s.Catalog.Sources(ctx)
 	f.Note(PartSources, err)
 	f.Due, f.Growth, f.Closed = glance.Open(st)
+	f.Steps = f.askDueSteps(ctx, s)
 	f.Handover = HandoverOf(s, st)
 	f.Copies = CountCopies(s, &f.Status)
 	f.KitHere = f.Status.OnlyHere.Kit

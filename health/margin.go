@@ -64,7 +64,7 @@ func (f Facts) nextForMargin() remedy.Plan {
 	}
 	for _, n := range NoticesOf(f.Ends) {
 		if n[0].Kind == holders.EndDeparture || n[0].Kind == holders.EndEviction {
-			return remedy.Plan{n.Next(f.Charter)}
+			return remedy.Plan{f.nextForEnd(n)}
 		}
 	}
 	return remedy.Plan{HintVerbose().Step()}

@@ -147,7 +147,7 @@ func (n *Node) hadAnother(ctx context.Context, s ledger.Server) (bool, error) {
 func (n *Node) viewAdmissions(ctx context.Context) admission.Overview {
 	ctx, cancel := context.WithTimeout(ctx, roundWait)
 	defer cancel()
-	own := admission.Report{Server: n.keys.Cert.Server(), Admissions: n.toldAdmissions(ctx, true)}
+	own := admission.Report{Server: n.keys.Cert.Server(), Admissions: n.toldAdmissions(ctx, true), Due: n.successions.Due(ident.CID{})}
 	reports := append(admission.Ask(ctx, n.host, n.nodesToAsk(own), admissionWait), own)
 	var newcomers []ledger.Server
 	for _, r := range reports {

@@ -238,6 +238,9 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent, Changes: &n.changes,
 		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Doubt: n.doubtBeforeAct, Now: n.now, Log: n.log,
 		Members: n.placerAt(l), Greet: n.host.Greet, Relaying: n.stop.Relaying, Handed: n.logs.Handed,
+		Due: func(ctx context.Context, vault ident.CID) ([]followrpc.DueStep, error) {
+			return n.successions.DueNow(ctx, vault)
+		},
 		Holder: func(chain ledger.Chain, node ident.PublicKey) drain.Holder { return n.stop.Holder(chain, node) },
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			if node == n.keys.Cert.Node {

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/app/messages"
 	"holdfast/internal/remedy"
+	"holdfast/ledger"
 	"holdfast/node/admission"
 )
 
@@ -25,8 +26,13 @@ func (s *Server) admissionRows(v participantsView) (rows []concern) {
 		rows = append(rows, row)
 	}
 	for _, r := range v.Admissions.Removals {
-		if next := r.Next(); !next.IsZero() {
+		if next := r.Next(); !next.IsZero() && !v.Admissions.HasDue(r.Key, ledger.StepExpel) {
 			rows = append(rows, concern{Tone: still, Text: say("admission_removed", "name", r.Name), Next: sayPlan(remedy.Plan{next})})
+		}
+	}
+	for _, step := range v.Admissions.Due {
+		if step.IsHeld() {
+			rows = append(rows, concern{Tone: still, Text: sayStep(step), Next: sayObstacle(step)})
 		}
 	}
 	for _, op := range v.Admissions.Unseated {

@@ -56,6 +56,10 @@ func (s *Server) leavingRows(p leaving.Progress) (concern, []concern) {
 	}
 	var rows []concern
 	for _, w := range p.Waits[:min(len(p.Waits), pageRows)] {
+		if w.For == leaving.Held {
+			rows = append(rows, concern{Tone: still, Text: say("leave_held", "owner", ownerOf(w.Vault)), Next: sayObstacle(w.Step)})
+			continue
+		}
 		key := map[leaving.Cause]string{
 			leaving.OwnerReplaces: "leave_owner_replaces", leaving.OwnerAdds: "leave_owner_adds", leaving.Nodes: "leave_nodes",
 			leaving.MembersReplace: "leave_members_replace", leaving.OperatorsAdmit: "leave_operators_admit",

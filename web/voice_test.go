@@ -46,7 +46,7 @@ func TestEveryKeyExists(t *testing.T) {
 		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "health", "Part"},
 		{"buckets_", "vault/buckets/bucketview", "Alarm"}, {"rule_", "vault/visit", "Rule"}, {"invited_", "app/invite", "State"}, {"reach_", "p2p/network/census", "Reach"}, {"step_", "web", "setupStep"},
 		{"next_", "health/situation", "Kind"}, {"cover_", "vault/status", "Cover"}, {"backups_state_", "node/backupwatch", "State"},
-		{"due_", "vault/follow", "Kind"}, {"follow_", "vault/follow", "Action"},
+		{"due_", "vault/follow", "Kind"}, {"obstacle_", "ledger", "ObstacleKind"}, {"follow_", "vault/follow", "Action"},
 		{"disk_", "health/situation", "Fault"}, {"mark_", "health", "Safety"}, {"loss_", "health", "Fate"}, {"friend_limit_", "app/messages", "LineLimit"},
 	} {
 		for _, value := range constantsOf(t, c[1], c[2]) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/ledger"
 	"holdfast/node/drain"
 )
 
@@ -40,13 +41,14 @@ func TestDataOnItsWayNeedsNoAnswer(t *testing.T) {
 func TestAFollowingVaultWaitsForNoOwner(t *testing.T) {
 	d := drain.Status{
 		VotesIn: []string{"owner's", "passes on", "too few"}, Following: []string{"passes on", "too few", "full"}, NoSuccessor: []string{"too few"},
+		Held:   []drain.HeldVote{{Vault: "too few", Obstacle: ledger.AwaitsNewcomer}},
 		Vaults: []drain.VaultStatus{{Vault: "too few", Shards: 1, NoRoom: true}, {Vault: "full", Shards: 1, NoRoom: true}},
 	}
 	var causes []Cause
 	for _, w := range Waits(d, nil) {
 		causes = append(causes, w.For)
 	}
-	if want := []Cause{OwnerReplaces, MembersReplace, OperatorsAdmit, OperatorsAdmit}; !slices.Equal(causes, want) {
+	if want := []Cause{OwnerReplaces, MembersReplace, Held, OperatorsAdmit}; !slices.Equal(causes, want) {
 		t.Errorf("the causes are %v instead of %v", causes, want)
 	}
 }

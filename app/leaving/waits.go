@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/system/diskspace"
 	"holdfast/node"
 	"holdfast/node/drain"
+	"holdfast/node/due"
 	"holdfast/node/nodeconfig"
 )
 
@@ -28,7 +29,8 @@ const (
 	Nodes                           // the other nodes are taking over its data
 	Other                           // see Wait.Detail
 	MembersReplace                  // the node still votes in a vault that follows its operators
-	OperatorsAdmit                  // such a vault lacks an operator for the node's vote or data
+	OperatorsAdmit                  // such a vault lacks an operator for the node's data
+	Held                            // see Wait.Step
 )
 
 // Wait is one thing that a vault still needs the node for.
@@ -37,6 +39,7 @@ type Wait struct {
 	For           Cause
 	Shards, Bytes int64
 	Detail        string // in English
+	Step          due.Step
 }
 
 // Owners holds the participant's name for the ID of each vault that a closed network knows.
@@ -88,9 +91,10 @@ func Behind(obstacle string, waits []Wait) []Wait {
 func Waits(d drain.Status, o Owners) (all []Wait) {
 	for _, id := range d.VotesIn {
 		w := Wait{Vault: Vault{id, o[id]}, For: OwnerReplaces}
-		switch {
-		case slices.Contains(d.NoSuccessor, id):
-			w.For = OperatorsAdmit
+		switch i := slices.IndexFunc(d.Held, func(h drain.HeldVote) bool { return h.Vault == id }); {
+		case i >= 0:
+			w.For = Held
+			w.Step = d.Held[i].Step()
 		case slices.Contains(d.Following, id):
 			w.For = MembersReplace
 		}

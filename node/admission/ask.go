@@ -30,7 +30,8 @@ func Ask(ctx context.Context, h *p2p.Host, nodes []ident.PublicKey, wait time.Du
 		if err != nil {
 			return Report{}
 		}
-		return Report{Server: other.Certificate.Server(), Admissions: told}
+		steps, _ := client.Due(ctx, node, ident.CID{}) // its admissions count without them
+		return Report{Server: other.Certificate.Server(), Admissions: told, Due: steps}
 	})
 	return slices.DeleteFunc(reports, func(r Report) bool { return r.Server == ledger.Server{} })
 }

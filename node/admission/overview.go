@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/node/due"
 	"holdfast/p2p/followrpc"
 	"holdfast/placement/margin"
 )
@@ -21,6 +22,7 @@ type Overview struct {
 	Waiting   []Waiting  `cbor:"waiting,omitempty"`  // sorted by name
 	Unseated  []Operator `cbor:"unseated,omitempty"` // have lost a vote, and do not answer
 	Removals  []Removal  `cbor:"removals,omitempty"`
+	Due       []due.Step `cbor:"due,omitempty"` // what the other fields do not explain
 }
 
 // Waiting is a server that some following vault does not name yet.
@@ -45,6 +47,7 @@ type Operator struct {
 type Report struct {
 	Server  ledger.Server
 	Stopped bool // it is this machine's, and has not answered
+	Due     []followrpc.DueStep
 	followrpc.Admissions
 }
 
@@ -73,7 +76,42 @@ func Summarize(reports []Report, newcomers []ledger.Server) Overview {
 			}
 		}
 	}
+	o.Due = slices.DeleteFunc(dueOf(reports, circles), o.explains)
 	return o
+}
+
+func dueOf(reports []Report, circles []followrpc.Circle) []due.Step {
+	var told []due.Told
+	var servers []ledger.Server
+	for _, r := range reports {
+		told = append(told, due.Told{Operator: r.Server.Operator, Steps: r.Due})
+		servers = append(servers, r.Server)
+	}
+	for _, c := range circles {
+		servers = slices.Concat(servers, c.Endorsers, c.Candidates)
+	}
+	return due.Agreed(told, servers)
+}
+
+// explains reports whether the overview says more of a step: who has to agree, or that a former member is gone.
+func (o Overview) explains(s due.Step) bool {
+	w, _ := o.Of(s.Operator)
+	lacksVotes := slices.ContainsFunc(o.Removals, func(r Removal) bool { return r.Key == s.Operator && r.Needed > 0 })
+	switch s.Kind {
+	case ledger.StepAdmit, ledger.StepMove:
+		return w.Lacking > 0
+	case ledger.StepExpel:
+		return lacksVotes
+	case ledger.StepSeat:
+		return slices.ContainsFunc(o.Unseated, func(op Operator) bool { return op.Key == s.Operator })
+	default:
+		return false
+	}
+}
+
+// HasDue reports whether a due step of some kinds is about an operator.
+func (o Overview) HasDue(operator ident.PublicKey, kinds ...ledger.StepKind) bool {
+	return slices.ContainsFunc(o.Due, func(s due.Step) bool { return s.Operator == operator && slices.Contains(kinds, s.Kind) })
 }
 
 // applicants returns the servers that answer, and are newcomers or admitted by some operator. Members take in no other.

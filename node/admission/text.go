@@ -35,6 +35,15 @@ func (o Overview) InList(l *network.List) Overview {
 		o.Removals[i].Name = p.Label
 		o.Removals[i].Missing = labelled(r.Missing)
 	}
+	o.Due = slices.Clone(o.Due)
+	for i, s := range o.Due {
+		if p, ok := l.Participant(s.Operator); ok {
+			o.Due[i].Name = p.Label
+		}
+		if p, ok := l.Participant(s.By); ok {
+			o.Due[i].ByName = p.Label
+		}
+	}
 	for i := range o.Waiting {
 		w := &o.Waiting[i]
 		w.AdmittedBy, w.Missing = labelled(w.AdmittedBy), labelled(w.Missing)

@@ -21,6 +21,7 @@ import (
 	"holdfast/node/release"
 	"holdfast/node/volume"
 	"holdfast/p2p"
+	"holdfast/p2p/followrpc"
 	"holdfast/p2p/ledgerrpc"
 )
 
@@ -56,6 +57,7 @@ type DrainerConfig struct {
 	Greet         func(ctx context.Context, node ident.PublicKey) (p2p.Node, error)
 	Relaying      Relaying
 	Handed        Handed
+	Due           func(ctx context.Context, vault ident.CID) ([]followrpc.DueStep, error)
 	Intent        func() policy.Intent
 	Changes       *bg.Changes         // of the intent; with nil the loop never rests
 	RefuseCommits func(receipts bool) // whether commits get receipts no more
@@ -97,6 +99,8 @@ type Status struct {
 
 	Following   []string `json:"following,omitempty"`    // the vaults that follow their operators
 	NoSuccessor []string `json:"no_successor,omitempty"` // those of them whose members can neither drop this node's vote nor pass it on
+
+	Held []HeldVote `json:"held,omitempty"` // those of them in which something holds that step back
 
 	handsOver bool // see handover.go
 }
@@ -189,6 +193,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 			done.Voting, done.VotesIn = s.Voting, s.VotesIn
 			done.Following = s.Following
 			done.NoSuccessor = s.NoSuccessor
+			done.Held = s.Held
 		}
 		d.again = d.again.Add(doneEvery)
 		d.set(&done)
@@ -288,7 +293,7 @@ func (d *Drainer) count(ctx context.Context, since time.Time, before *Status) (*
 			if _, votes := v.chain.Current().MemberByNode(d.Keys.Cert.Node); votes {
 				s.Voting, s.VotesIn = s.Voting+1, append(s.VotesIn, v.Vault)
 			}
-			s.noteFollowing(v.chain, d.Keys.Cert.Operator, d.Now())
+			d.noteFollowing(ctx, s, v.chain)
 			v.NoRoom = v.Shards > 0 && !roomWithout(v.chain, d.Keys.Cert.Operator)
 		}
 		s.Vaults = append(s.Vaults, v)

@@ -21,10 +21,17 @@ func admitLine(w admission.Waiting) remedy.Command { return remedy.Command{"netw
 // operators do not want is no fault, and a removed one that stays alarms the vaults' owners. So none of it needs a person.
 func admissionFindings(o admission.Overview, self ident.PublicKey) (found []backupwatch.Finding) {
 	for _, w := range o.Waiting {
-		found = append(found, backupwatch.Finding{Text: w.Text(), Next: nextForAdmission(w, self)})
+		if !o.HasDue(w.Server.Operator, ledger.StepAdmit, ledger.StepMove) {
+			found = append(found, backupwatch.Finding{Text: w.Text(), Next: nextForAdmission(w, self)})
+		}
 	}
 	for _, r := range o.Removals {
-		found = append(found, backupwatch.Finding{Text: r.Text(), Next: r.Next()})
+		if !o.HasDue(r.Key, ledger.StepExpel) {
+			found = append(found, backupwatch.Finding{Text: r.Text(), Next: r.Next()})
+		}
+	}
+	for _, s := range o.Due {
+		found = append(found, backupwatch.Finding{Text: s.Text(), Next: s.Next()})
 	}
 	for _, op := range o.Unseated {
 		found = append(found, backupwatch.Finding{

@@ -230,6 +230,7 @@ func awaited(d drain.Status, o leaving.Owners, obstacle string) (lines []string)
 			leaving.OwnerAdds:      "waiting for its owner to bring in another operator for " + shards,
 			leaving.MembersReplace: "waiting for the other members to take over this node's vote",
 			leaving.OperatorsAdmit: "waiting for the operators to admit a newcomer in this node's place, each with holdfast network admit NAME",
+			leaving.Held:           w.Step.Sentence().String(),
 			leaving.Nodes:          "waiting for the other nodes to take over " + shards,
 			leaving.Other:          w.Detail,
 		}[w.For])
