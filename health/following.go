@@ -43,10 +43,12 @@ func (f *Facts) askDueSteps(ctx context.Context, s *vault.Session) []due.Step {
 	return due.Ask(ctx, followrpc.Client{Opener: rpc.Over[p2p.Stream](s.Replica.Host)}, f.Charter, dueWait)
 }
 
-// orDue returns what the members say of the first step of some kinds. If they name none, it returns a general remedy.
+// orDue returns what the members say holds back a step of some kinds. If they name nothing, it returns a general remedy.
 // So it does if operators have to agree first, since only the network's status knows which.
 func (f Facts) orDue(general remedy.Remedy, kinds ...ledger.StepKind) remedy.Remedy {
-	i := slices.IndexFunc(f.Steps, func(s due.Step) bool { return slices.Contains(kinds, s.Kind) && s.Obstacle != ledger.AwaitsOperators })
+	i := slices.IndexFunc(f.Steps, func(s due.Step) bool {
+		return slices.Contains(kinds, s.Kind) && s.IsHeld() && s.Obstacle != ledger.AwaitsOperators
+	})
 	if i < 0 {
 		return general
 	}

@@ -53,7 +53,7 @@ func (s Step) why() string {
 	case ledger.AwaitsCandidate:
 		return "; the server of " + s.ByName + " does not answer, has no space, or is not ready to vote"
 	case ledger.AwaitsNewcomer:
-		return "; too few operators would be left"
+		return "; the vault needs a newcomer in its place"
 	default:
 		return "; the change has to wait"
 	}
@@ -74,7 +74,7 @@ func (s Step) Next() remedy.Remedy {
 	invite := remedy.Command{"network", "invite", "NAME"}
 	switch s.Obstacle {
 	case ledger.AwaitsNewcomer:
-		return remedy.Stepf("an operator invites a newcomer, and the others admit it: %v", invite)
+		return remedy.Stepf("an operator invites one, and the others admit it: %v", invite)
 	case ledger.AwaitsZone:
 		return remedy.Stepf("an operator invites a newcomer from another zone than that of %s, and the others admit it: %v", s.ByName, invite)
 	case ledger.AwaitsCandidate:

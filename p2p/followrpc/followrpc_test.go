@@ -73,9 +73,9 @@ func TestDueStepsArriveOnlyIfWellFormed(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for name, due := range map[string][]DueStep{
-		"long kind": {{Kind: ledger.StepKind(strings.Repeat("x", 1000)), Vaults: 1}},
-		"no time":   {{Until: -1, Vaults: 1}},
-		"no vaults": {{}},
+		"long kind": {{Kind: ledger.StepKind(strings.Repeat("x", 1000)), Operator: step.Operator, Vaults: 1}},
+		"no time":   {{Operator: step.Operator, Until: -1, Vaults: 1}},
+		"no vaults": {{Operator: step.Operator}},
 		"too many":  slices.Repeat([]DueStep{step}, MaxDue+1),
 	} {
 		client, node := serve(t, fixed{due: due})
