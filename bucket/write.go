@@ -120,11 +120,13 @@ type Deletion struct {
 }
 
 // Delete returns the marker that it has added or the version that it has removed, and nil if there was
-// nothing to delete.
+// nothing to delete. IfMatch then gives ErrNoKey or ErrNoVersion, so that only one of two such deletions succeeds.
 func (e *Editor) Delete(d Deletion) (*Object, error) {
 	o, err := e.Object(d.Key, d.Version)
 	switch {
 	case err != nil && !Missing(err):
+		return nil, err
+	case o == nil && d.If.IfMatch != "": // as at Amazon, a condition on the size or the time alone holds
 		return nil, err
 	case o != nil && !d.If.holds(o):
 		return nil, ErrCondition

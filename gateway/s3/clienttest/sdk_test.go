@@ -141,6 +141,23 @@ func TestMultipart(t *testing.T) {
 	})
 }
 
+func TestOnlyOneConditionalDeletionSucceeds(t *testing.T) {
+	g := newGateway(t, false, s3.Config{}, nil)
+	seen := "If-Match: " + g.want("200", "owner", "PUT /shop/order", "bread").Get("ETag")
+	g.want("204", "owner", "DELETE /shop/order", "", seen)
+	g.want("404 NoSuchKey", "owner", "DELETE /shop/order", "", seen)
+	g.want("204", "owner", "DELETE /shop/order", "")
+	g.want("204", "owner", "DELETE /shop/order", "", "X-Amz-If-Match-Size: 5")
+
+	g.must(g.minio().EnableVersioning(g.Context(), "shop"))
+	g.want("404 NoSuchKey", "owner", "DELETE /shop/order", "", "If-Match: *")
+	version := "DELETE /shop/order?versionId=" + g.want("200", "owner", "PUT /shop/order", "bread").Get("X-Amz-Version-Id")
+	g.want("204", "owner", "DELETE /shop/order", "", seen)
+	g.want("412 PreconditionFailed", "owner", "DELETE /shop/order", "", "If-Match: *")
+	g.want("204", "owner", version, "", seen)
+	g.want("404 NoSuchVersion", "owner", version, "", seen)
+}
+
 func TestVersionsAndConditions(t *testing.T) {
 	g := newGateway(t, false, s3.Config{}, nil)
 	ctx, m := g.Context(), g.minio()
