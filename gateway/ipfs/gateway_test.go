@@ -176,7 +176,8 @@ func TestGatewayQuotesFileNames(t *testing.T) {
 		"format=raw&filename=a.bin":         `attachment; filename="a.bin"`,
 		"format=raw&filename=%22%C3%BC+%0A": `attachment; filename="__ _"; filename*=UTF-8''%22%C3%BC%20%0A`,
 	} {
-		if got := call(h, "GET", "/ipfs/bafkqaaa?"+query, "").Header().Get("Content-Disposition"); got != want {
+		got := call(h, "GET", "/ipfs/bafkqaaa?"+query, "").Header()
+		if got.Get("Content-Disposition") != want || got.Get("Ipfs-Uri") != "ipfs://bafkqaaa" {
 			t.Errorf("%s: %s", query, got)
 		}
 	}

@@ -158,6 +158,7 @@ func describe(h http.Header, r *http.Request, q request, t dag.Target) {
 	h.Set("Etag", `"`+tag+`"`)
 	h.Set("Cache-Control", "public, max-age=29030400, immutable")
 	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Ipfs-Uri", q.uri(strings.HasSuffix(r.URL.Path, "/")))
 	h.Set("X-Ipfs-Path", r.URL.EscapedPath())
 	h.Set("X-Ipfs-Roots", strings.Join(roots, ","))
 }
@@ -173,10 +174,13 @@ func attachment(name string) string {
 	}, name)
 	value := `attachment; filename="` + plain + `"`
 	if plain != name {
-		value += "; filename*=UTF-8''" + strings.ReplaceAll(url.QueryEscape(name), "+", "%20")
+		value += "; filename*=UTF-8''" + escape(name)
 	}
 	return value
 }
+
+// escape encodes every byte but the unreserved characters of RFC 3986.
+func escape(name string) string { return strings.ReplaceAll(url.QueryEscape(name), "+", "%20") }
 
 // patient gives up on a client that has stopped reading.
 type patient struct{ http.ResponseWriter }

@@ -13,6 +13,7 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/gateway/ipfs/dag"
+	"holdfast/internal/prose"
 )
 
 const (
@@ -30,6 +31,19 @@ type request struct {
 	dups   bool
 	scope  dag.Scope
 	bytes  dag.Range
+}
+
+// uri is the requested path in the form of IPIP-548. Its root is of version 1, since clients fold the case of a host.
+func (q request) uri(endsInSlash bool) string {
+	uri := "ipfs://" + cid.NewCidV1(q.root.Type(), q.root.Hash()).String()
+	for _, name := range q.path {
+		if name == "." || name == ".." { // only a link of that very name resolves
+			uri += "/" + strings.ReplaceAll(name, ".", "%2E")
+		} else {
+			uri += "/" + escape(name)
+		}
+	}
+	return uri + prose.Mark(endsInSlash, "/")
 }
 
 func parse(r *http.Request) (q request, err error) {
