@@ -45,7 +45,7 @@ func DumpOf(command []string) (d Dump, generated bool) {
 		d.Product, server, others = PostgreSQL, postgresServer(), []string{"--no-password"}
 	case isProgram(command[0], "mariadb-dump", "mysqldump"):
 		d.Product, server = MySQL, mysqlServer()
-		others = strings.Fields("--single-transaction --routines --events --hex-blob --max-allowed-packet=1G --all-databases --dump-history")
+		others = strings.Fields("--single-transaction --routines --events --hex-blob --max-allowed-packet=1G --all-databases --dump-history --set-gtid-purged=OFF")
 	default:
 		return Dump{}, false
 	}

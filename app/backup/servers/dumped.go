@@ -55,7 +55,10 @@ func (s Server) isElsewhere(a address) bool {
 	if isKnown(a.socket) && s.socket != "" {
 		return a.socket != s.socket && !sameFile(a.socket, s.socket) // /var/run leads to /run
 	}
-	return isKnown(a.port) && len(s.ports) > 0 && !slices.Contains(s.ports, a.port)
+	if !isKnown(a.port) || len(s.ports) == 0 || slices.Contains(s.ports, a.port) {
+		return false
+	}
+	return !s.hasOwnNetwork || isPortOfServer(a.port)
 }
 
 // Lacks says what the server's dump leaves out. The manual has the whole list.

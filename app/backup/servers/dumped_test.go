@@ -138,3 +138,20 @@ func TestAServerIsDumpedWithItsOwnProgram(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnOrdinaryDumpByMySQLTakesTheLock(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs sh")
+	}
+	maria, oracle := t.TempDir()+"/mysqldump", t.TempDir()+"/mysqldump"
+	put(t, maria, "#!/bin/sh\necho Distrib 10.4.1-MariaDB\n")
+	put(t, oracle, "#!/bin/sh\necho MySQL Community Server\n")
+	const ordinary = " --single-transaction shop "
+	for command, want := range map[string]bool{
+		oracle + ordinary: true, oracle + ordinary + WithoutGTIDs: false, oracle + ordinary + "--source-data=2": false, maria + ordinary: false, "": false,
+	} {
+		if TakesGlobalLock(t.Context(), strings.Fields(command)) != want {
+			t.Errorf("%q takes the lock: %t", command, !want)
+		}
+	}
+}

@@ -67,6 +67,20 @@ func portsOf(process string) (ports []string) {
 	return ports
 }
 
+// hasOwnNetwork reports whether a process is known to be in another network namespace than this one.
+func hasOwnNetwork(process string) bool {
+	return process != "" && !sameFile(process+"/ns/net", "/proc/self/ns/net")
+}
+
+// isPortOfServer reports whether a database server itself listens on a port of this network, which then leads to no container.
+func isPortOfServer(port string) bool {
+	all, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	return slices.ContainsFunc(all, func(process string) bool {
+		_, isServer := serverOf(process)
+		return isServer && !hasOwnNetwork(process) && slices.Contains(portsOf(process), port)
+	})
+}
+
 // socketOf returns the Unix socket of a MySQL server, if this process sees the same one under that path.
 func socketOf(process string) string {
 	open := openBy(process)

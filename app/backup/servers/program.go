@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -18,6 +19,22 @@ import (
 
 // withHistory has MariaDB dump the earlier rows of system-versioned tables too.
 const withHistory = "--dump-history"
+
+// WithoutGTIDs keeps MySQL's program from recording the server's GTIDs, for which it would take a global lock. Behind a
+// long query, that lock stops all writes.
+const WithoutGTIDs = "--set-gtid-purged=OFF"
+
+// TakesGlobalLock reports whether a command is an ordinary dump by MySQL's own program that lacks WithoutGTIDs. A command
+// that sets the option in any way, or asks for a replica's position, has chosen its locks.
+func TakesGlobalLock(ctx context.Context, command []string) bool {
+	has := func(flag string) bool {
+		return slices.ContainsFunc(command, func(word string) bool { return strings.HasPrefix(word, flag) })
+	}
+	if !has("--single-transaction") || slices.ContainsFunc([]string{"--set-gtid-purged", "--source-data", "--master-data"}, has) {
+		return false
+	}
+	return programIn(command[0]) == "mysqldump" && mySQL.hasMade(ctx, command[0])
+}
 
 // maker is the project that a server of the product MySQL comes from.
 type maker string

@@ -29,6 +29,8 @@ type Server struct {
 	maker  maker    // empty unless the product is MySQL
 	socket string   // MySQL's; empty if it is unknown
 	ports  []string // empty if they are unknown
+
+	hasOwnNetwork bool // as in a container, so a port may be published under any number
 }
 
 var (
@@ -40,7 +42,8 @@ var (
 func postgresIn(dir string) []Server {
 	text, _ := os.ReadFile(filepath.Join(dir, "postmaster.pid"))
 	lines := strings.Split(string(text), "\n") // process, data folder, start, port, folder of the socket
-	if _, running := processIn(dir, "postgres", "postmaster"); !running || len(lines) < 5 {
+	process, running := processIn(dir, "postgres", "postmaster")
+	if !running || len(lines) < 5 {
 		return nil
 	}
 	s, host := Server{Product: "PostgreSQL", Dir: dir, LoginFile: "~/.pgpass", trial: "--schema-only"}, strings.TrimSpace(lines[4])
@@ -52,7 +55,7 @@ func postgresIn(dir string) []Server {
 		s.Obstacle = errApart
 		return []Server{s}
 	}
-	s.ports = []string{fmt.Sprint(port)}
+	s.ports, s.hasOwnNetwork = []string{fmt.Sprint(port)}, hasOwnNetwork(process)
 	s.dumpWith([]string{"pg_dumpall"}, "--no-password", "--host="+host, fmt.Sprint("--port=", port))
 	if uid, _ := owner.Of(dir); uid != 0 && os.Geteuid() == 0 && s.Command != nil { // PostgreSQL lets its own user in, and not root
 		u, unknown := user.LookupId(strconv.Itoa(uid))
@@ -78,10 +81,12 @@ func mysqlIn(dir string) []Server {
 			return []Server{s}
 		}
 		flags = append(flags, "--protocol=socket", "--socket="+s.socket)
-		s.ports = portsOf(process)
+		s.ports, s.hasOwnNetwork = portsOf(process), hasOwnNetwork(process)
 	}
 	if s.maker == mariaDB {
 		flags = append(flags, withHistory)
+	} else {
+		flags = append(flags, WithoutGTIDs)
 	}
 	s.dumpWith(s.maker.programs(), flags...)
 	return []Server{s}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/app/backup/servers"
 	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/unattended"
@@ -48,6 +49,10 @@ func (e *examination) configuration(c *cobra.Command, f unattended.JobFiles) {
 		}
 		e.good("configuration", "job %s is valid", j.Name)
 		e.unheld(j)
+		if servers.TakesGlobalLock(c.Context(), j.Values("command")) {
+			e.note(node.Dubious, "configuration", remedy.Stepf("add %q to its command in %s", servers.WithoutGTIDs, j.File),
+				"job %s takes a global lock on a MySQL with GTIDs, which stops all writes behind a long query", j.Name)
+		}
 		e.links(c.Context(), j, all)
 		switch s, _ := f.Book.State(j.Name, e.a.Clock()); {
 		case j.Schedule.String() == s.Schedule.String():
