@@ -21,6 +21,7 @@ type TornDatabase struct {
 	OnDisk   string // where it was read
 	Product  string // one of package inuse
 	NoCopy   error  // why there is no consistent copy of an SQLite database; nil if none was tried
+	IsDump   bool   // it is a stream that lacks its closing line, has no Product, and has its Path as OnDisk
 	Accepted bool   // see Options.AcceptTorn
 }
 

@@ -70,6 +70,7 @@ func (s session) backupOnce(ctx context.Context, b Backup) (Result, error) {
 	}
 	r, err := c.finish(last, snap)
 	r.Unread, r.Notes = unread, c.reader.archiver.Notes()
+	r.Notes.Databases = append(r.Notes.Databases, c.reader.cutDumps...)
 	r.Unmounted = c.reader.paths.unmounted
 	if err != nil {
 		return r, c.checkpoints.interrupt(ctx, work, err)

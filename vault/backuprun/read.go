@@ -3,6 +3,7 @@ package backuprun
 import (
 	"context"
 	"io"
+	"path"
 
 	"holdfast/seal"
 	"holdfast/snapshot"
@@ -17,6 +18,7 @@ type sourceReader struct {
 	archiver *archiver.Archiver
 	paths    *pathNotes
 	store    snapshot.Store // takes a carried tree
+	cutDumps []archiver.TornDatabase
 }
 
 func (s session) newSourceReader(sub *subject, archiver *archiver.Archiver, store snapshot.Store) *sourceReader {
@@ -68,13 +70,21 @@ func (sr *sourceReader) archive(ctx context.Context) (snapshot.Snapshot, []snaps
 
 func (sr *sourceReader) stream(ctx context.Context, snap snapshot.Snapshot) (snapshot.Snapshot, []snapshot.Unread, error) {
 	r, sum := sr.subject.job.Stream, content.NewPlainSum(sr.subject.job.Object)
+	var dump archiver.DumpWatch
 	var err error
-	snap.Root, snap.Stats, err = sr.archiver.Stream(ctx, sr.subject.job.Name, io.TeeReader(r, sum))
+	snap.Root, snap.Stats, err = sr.archiver.Stream(ctx, sr.subject.job.Name, io.TeeReader(r, io.MultiWriter(sum, &dump)))
 	if err == nil && snap.Stats.Bytes == 0 && !sr.subject.job.AllowEmpty {
 		err = ErrEmptyStream
 	}
 	if sr.subject.job.Object && err == nil {
 		snap.Object = sum.CID()
+	}
+	if dump.IsCut() && !sr.subject.job.Object {
+		at, accepts := path.Clean("/"+sr.subject.job.Name), sr.archiver.Options.AcceptTorn
+		db := archiver.TornDatabase{Path: at, OnDisk: at, IsDump: true}
+		db.Accepted = accepts != nil && accepts(db)
+		sr.cutDumps = []archiver.TornDatabase{db}
+		snap.TornDatabases = []snapshot.Torn{{Path: []byte(at), Accepted: db.Accepted}}
 	}
 	return snap, nil, err
 }

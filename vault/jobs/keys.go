@@ -88,7 +88,7 @@ func keys() []key {
 		{name: "small-chunks", form: boolean,
 			flag: Flag{Usage: "send only what has changed in SQLite files and SQL dumps; on in a store of your own, and =false turns it off"}},
 		// Databases that need neither a dump nor a sound copy; see docs/guides/databases.md#a-database-that-may-be-torn.
-		{name: "without-dump", form: list, file: true, onFiles: true,
+		{name: "without-dump", form: list, file: true,
 			flag: Flag{Usage: "succeed although the database at this `path` has no dump, and may be torn; can be repeated"}},
 		// Whether files that seem unchanged are read again.
 		{name: "force", form: boolean, onFiles: true, flag: Flag{Short: "f", Usage: "read all files again, even those that seem unchanged"}},

@@ -27,7 +27,7 @@ func (d *Dumps) Accepts(db archiver.TornDatabase) bool {
 	if d.isDeclined(db.OnDisk) {
 		return true
 	}
-	if db.Product == inuse.SQLite {
+	if db.IsDump || db.Product == inuse.SQLite {
 		return false
 	}
 	_, works := d.jobFor(serverIn(db))

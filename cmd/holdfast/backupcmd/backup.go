@@ -38,7 +38,7 @@ func BackupCommand(a *cli.App) *cobra.Command {
 			"This machine's key folders and the vault's recovery kit are left out.\n\n" +
 			"Exit codes: 0 done; 3 done, but some sources could not be read, one that held files is empty,\n" +
 			"or a database may be torn; 4 saved, but with less than a safe margin.",
-		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
+		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop\n  holdfast backup --stdin-name disk.img < /dev/sdb1",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.Finish(args); err != nil {
 				return err

@@ -19,7 +19,10 @@ import (
 	"holdfast/vault/local"
 )
 
-var errTorn = errors.New("saved, but a database may be torn: it was written while it was read, and there is no consistent copy of it")
+var (
+	errTorn = errors.New("saved, but a database may be torn: it was written while it was read, and there is no consistent copy of it")
+	errCut  = errors.New("saved, but the dump lacks its closing line, so it has probably broken off")
+)
 
 // tellTornDatabases names the databases that fail the backup, and returns that failure; nil if there are none.
 func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
@@ -28,8 +31,13 @@ func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
 		return nil
 	}
 	var paths, flags []string
+	failure := errTorn
 	for _, db := range failed {
-		a.WarnAs(messages.WarnInconsistent, "%s: this %s database was written during the backup, and may be torn", cli.FileName(db.Path), db.Product)
+		if db.IsDump {
+			failure = errCut
+		} else {
+			a.WarnAs(messages.WarnInconsistent, "%s: this %s database was written during the backup, and may be torn", cli.FileName(db.Path), db.Product)
+		}
 		paths = append(paths, visible.Name(db.Path))
 		flags = append(flags, "--without-dump", db.OnDisk)
 	}
@@ -38,12 +46,14 @@ func tellTornDatabases(a *cli.App, req backup.Request, r backup.Result) error {
 		decline = remedy.Command{"config", "change", req.Job.Name}.With(flags...).Step()
 	}
 	hint := remedy.Stepf("%v; if you need no sound copy: %v", cureOf(failed[0], req, r.Undumped), decline)
-	return exit.WithRemedy(notify.WithCause(errTorn, first(paths, len(paths))), exit.Unread, hint)
+	return exit.WithRemedy(notify.WithCause(failure, first(paths, len(paths))), exit.Unread, hint)
 }
 
 // cureOf says how the next backup gets a sound copy of a database.
 func cureOf(db archiver.TornDatabase, req backup.Request, undumped []jobs.Server) remedy.Remedy {
 	switch {
+	case db.IsDump:
+		return remedy.Stepf("find out why the dump has ended early, and back it up again")
 	case db.Product == inuse.SQLite && req.PlainSQLite:
 		return remedy.Stepf("turn the setting sqlite on")
 	case db.Product == inuse.SQLite:

@@ -63,3 +63,29 @@ func TestEachReaderKnowsOfATornDatabase(t *testing.T) {
 		t.Errorf("the recovery has put back more or less than the prices:\n%s", out)
 	}
 }
+
+func TestADumpThatBreaksOffIsTorn(t *testing.T) {
+	const cut = "--\n-- PostgreSQL database dump\n--\nCOPY sale FROM stdin;\n1\n"
+	s := shoptest.New(t)
+	job := "[jobs.dump]\ncommand = ['sh', '-c', 'cat " + s.Path("out") + " # pg_dump']\nstdin-name = 'shop.sql'\nkeep.last = 1\n"
+	put(s, inHome("holdfast.toml"), job)
+	put(s, s.Path("out"), cut+"-- PostgreSQL database dump complete\n")
+	s.Run(0, "run", "dump")
+	list, _ := s.Run(0, "snapshots", "--last")
+	sound := list[:8]
+
+	put(s, s.Path("out"), cut)
+	_, said := s.Run(3, "run", "dump")
+	s.Has(said, "lacks its closing line", "config change dump --without-dump /shop.sql")
+	_, said = s.Run(3, "dump", "latest:/shop.sql")
+	s.Has(said, "name the last sound snapshot, "+sound)
+	list, _ = s.Run(0, "snapshots")
+	s.Has(list, sound, "  torn\n")
+
+	s.Run(0, "config", "change", "dump", "--without-dump", "/shop.sql")
+	s.Run(0, "run", "dump")
+	if got, _ := s.Run(0, "dump", "latest:/shop.sql"); got != cut {
+		t.Errorf("the accepted dump is %q", got)
+	}
+	s.Run(0, "put", s.Path("out"))
+}
