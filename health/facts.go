@@ -60,6 +60,7 @@ type Facts struct {
 	Moves      Moves
 	Behind     []Behind
 	KitHere    bool
+	Unsaved    []string // files that backups leave out for the words, although they have other text
 	Entrances  keptkit.Entrances
 	NotOnPaper []string        // the disks and copies that the kit lacks
 	Copies     []holdings.Copy // off-site, the best first

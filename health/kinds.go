@@ -11,7 +11,7 @@ const (
 	AllDeleted     concern.Kind = "all_deleted"
 	NoBackups      concern.Kind = "no_backups"
 	HistoryMissing concern.Kind = "history_missing" // the members show less than this machine has seen
-	BucketsHidden  concern.Kind = "buckets_hidden"  // this device may not check the newest writes to the buckets
+	BucketsHidden  concern.Kind = "buckets_hidden"  // this device lacks the key to check the newest writes to the buckets
 )
 
 // The other kinds that need a person.
@@ -64,6 +64,7 @@ const (
 	ReplacementsSpent concern.Kind = "replacements_spent" // the words alone can replace no further member
 
 	KitHere       concern.Kind = "kit_here"        // the kit is still where this machine has written it
+	KitWithText   concern.Kind = "kit_with_text"   // a file is left out for the kit's words, and has other text
 	KitLacksPlace concern.Kind = "kit_lacks_place" // the paper does not name a disk of the store, or an off-site copy
 	OneMachine    concern.Kind = "one_machine"     // the data would be lost with the store's machine, or with this one
 	GrowthWaits   concern.Kind = "growth_waits"    // more seats for others need guardians and time

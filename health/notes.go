@@ -17,6 +17,12 @@ import (
 func (f Facts) notes() (all []concern.Concern) {
 	st := f.Status
 	all = slices.Concat(f.ofPlaces(), f.ofMoves(), f.ofSites(), f.ofKitAddresses())
+	for _, path := range f.Unsaved {
+		c := note(KitWithText, path+" is not backed up, because it has the kit's 24 words beside its other text",
+			remedy.Stepf("once the kit is on paper, take the words out of that file"))
+		c.Key = path
+		all = append(all, c)
+	}
 	if f.KitHere {
 		all = append(all, note(KitHere, "the kit may be only on this machine", remedy.Stepf("print it: %v", remedy.Command{"vault", "paper"})))
 	}

@@ -44,7 +44,7 @@ func omissions() []omission {
 		{Route, "the end of its alarm was sent", []concern.Kind{lossalarm.DropAccepted}},
 		{Route, "the vault's rules have agreed to it", []concern.Kind{ExpiryOpen}},
 		{Route, "the backup that finds it fails, and is a sudden loss", []concern.Kind{SourceEmpty}},
-		{Route, "the command that has caused it has said so", []concern.Kind{KitHere, KitLacksPlace, OneMachine, GrowthWaits, SeatMoving, SeatSpare, OldVault, MoveUnfinished, MovedOut, NotResumed, NotScheduled, ReplacementsSpent}},
+		{Route, "the command that has caused it has said so", []concern.Kind{KitHere, KitWithText, KitLacksPlace, OneMachine, GrowthWaits, SeatMoving, SeatSpare, OldVault, MoveUnfinished, MovedOut, NotResumed, NotScheduled, ReplacementsSpent}},
 		{Route, "the owner may have chosen it", []concern.Kind{LongPastOff}},
 		{Route, "an interrupted backup can cause it", []concern.Kind{SignedTwice}},
 		{Route, "a sound vault can have it for months", []concern.Kind{KeysUnconfirmed, GuardiansUntold, NarrowSpread, ZoneNeeded, KitOutdated, ChangeDue, SoleEntrance}},

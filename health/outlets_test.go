@@ -64,6 +64,7 @@ const matrix = `
 	not_resumed        -    x    -      -
 	not_scheduled      -    x    -      -
 	kit_here           -    x    -      -
+	kit_with_text      -    x    -      -
 	kit_lacks_place    -    x    -      -
 	one_machine        -    x    -      -
 	growth_waits       -    x    -      -

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/visible"
+	"holdfast/recovery/keptkit"
 	"holdfast/snapshot"
 	"holdfast/snapshot/archiver"
 	"holdfast/vault"
@@ -79,7 +80,7 @@ func quoteFindings(s *vault.Session, notes archiver.Notes) (all []Finding) {
 
 // The files in a vault's cache with the paths that were named.
 const (
-	namedKeys    = "keys-left-out"
+	namedKeys    = keptkit.LeftOutName
 	namedAltered = "altered-files"
 	namedQuoting = "files-with-words"
 )

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"path"
@@ -75,7 +74,7 @@ func (s *StoredKitSearch) kitsIn(ctx context.Context, snap catalog.Snapshot) (pa
 		case errors.Is(err, snapshot.ErrNotFound), errors.Is(err, snapshot.ErrNotFile), errors.Is(err, errTooLarge):
 		case err != nil:
 			return paths, err
-		case s.Kit.Matches(path.Base(at), bytes.NewReader(content.data), int64(len(content.data))):
+		case s.Kit.HasKit(path.Base(at), content.data):
 			paths = append(paths, at)
 		}
 	}

@@ -21,6 +21,7 @@ func behind(s oldvault.Sight) func(*health.Facts) {
 func ofStore() []Flaw {
 	return []Flaw{
 		{health.KitHere, "holdfast vault paper", func(f *health.Facts) { f.KitHere = true }},
+		{health.KitWithText, "/home/logins.csv is not backed up", func(f *health.Facts) { f.Unsaved = []string{"/home/logins.csv"} }},
 		{health.KitLacksPlace, "lacks /mnt/b", func(f *health.Facts) { f.NotOnPaper = []string{"/mnt/b"} }},
 		{health.SeatMoving, "moving away from seat-4", func(f *health.Facts) { f.Handover.Moving = []string{"seat-4"} }},
 		{health.SeatSpare, "no longer needs seat-3", func(f *health.Facts) { f.Handover.Spare = []string{"seat-3"} }},

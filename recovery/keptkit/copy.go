@@ -5,43 +5,40 @@ import (
 	"strings"
 	"unicode"
 
+	"holdfast/internal/typed"
 	"holdfast/vault/local"
 )
 
 const (
-	mostAddedLines = 10
-	longestLine    = 500 // bytes; a longer line counts as several
+	// mostOtherBytes is how much other text a file with the words may have, and still stay out of backups.
+	mostOtherBytes = 500
 
 	pageStart = "<!DOCTYPE html>"
 	pageTitle = "<title>holdfast "
 )
 
-// isCopy reports whether a text is one of the three files that holdfast makes of a kit: its text, its page or its words.
-//
-// SPEC: A copy may have any line ends, and up to ten added lines.
-func isCopy(text string, kit local.Kit) bool {
+// otherBytes counts what a text has besides a kit. That is 0 for the three files that holdfast makes: the kit's text,
+// its page and its words. They may have any line ends, and a mail program may have wrapped and quoted the lines.
+func otherBytes(text string, kit local.Kit) (count int) {
 	if strings.HasPrefix(text, pageStart) && strings.Contains(text, pageTitle) {
-		return true
+		return 0
 	}
-	own := linesOf(kit.Text() + lastPart + firstInstructions)
+	spaced := func(s string) string { return " " + strings.Join(strings.Fields(s), " ") + " " }
+	own := spaced(kit.Text() + lastPart + firstInstructions)
 	words := strings.Fields(kit.Entropy.Phrase())
-	added := 0
-	for _, line := range linesOf(text) {
-		if !slices.Contains(own, line) && !isField(line) && !hasOnly(line, words) {
-			added += 1 + len(line)/longestLine
+	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
+		line = strings.Trim(line, "> \t")
+		if line != "" && !strings.Contains(own, spaced(line)) && !isField(line) {
+			count += bytesBeside(line, words)
 		}
 	}
-	return added <= mostAddedLines
+	return count
 }
 
-// linesOf leaves out the empty ones.
-func linesOf(text string) (lines []string) {
-	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
-		if trimmed := strings.TrimSpace(line); trimmed != "" {
-			lines = append(lines, trimmed)
-		}
-	}
-	return lines
+// HasOtherText reports whether a file holds a kit, and something else that its owner may need.
+func HasOtherText(file string) bool {
+	kit, text, err := read(file)
+	return err == nil && otherBytes(typed.Text([]byte(text)), kit) > 0
 }
 
 // isField reports whether a line has a key of the kit's, and one word as its value.
@@ -50,8 +47,14 @@ func isField(line string) bool {
 	return slices.Contains([]string{"vault", "network", "name", "bootstrap", "pointer"}, key) && !strings.Contains(value, " ")
 }
 
-// hasOnly reports whether a line has some of the words, and no other one.
-func hasOnly(line string, words []string) bool {
+// bytesBeside counts the bytes of a line that are not among the words, nor their numbers and separators.
+func bytesBeside(line string, words []string) int {
+	const mostBetween = len("; 24. ")
 	found := strings.FieldsFunc(strings.ToLower(line), func(r rune) bool { return !unicode.IsLetter(r) })
-	return len(found) > 0 && !slices.ContainsFunc(found, func(word string) bool { return !slices.Contains(words, word) })
+	own := slices.DeleteFunc(slices.Clone(found), func(word string) bool { return !slices.Contains(words, word) })
+	count := len(line) - len(strings.Join(own, ""))
+	if len(own) == len(found) && count <= mostBetween*len(own) {
+		return 0
+	}
+	return count - max(len(own)-1, 0)
 }

@@ -90,11 +90,18 @@ func isSameFile(one, other string) bool {
 // Named returns the files that only FindAll finds. A person has put them there, and may need them.
 func (k Kept) Named() []string { return k.named }
 
-// Removable leaves out the Named files, and those on other disks. One on a stick may be the very copy that the owner reads from.
+// Removable leaves out the Named files, those with other text, and those on other disks. One on a stick may be the very copy that the owner reads from.
 func (k Kept) Removable() []string {
 	return slices.DeleteFunc(slices.Clone(k.Files), func(file string) bool {
-		return slices.Contains(k.named, file) || !mounts.Shared(filepath.Dir(file), k.home.Dir)
+		return slices.Contains(k.named, file) || !mounts.Shared(filepath.Dir(file), k.home.Dir) || HasOtherText(file)
 	})
+}
+
+// Remover returns the name of the vault among whose Removable files a file is.
+func Remover(h local.Home, file string) (name string, found bool) {
+	kit, _, _ := read(file) // no vault has the zero ID
+	p, err := profileOf(h, kit.Vault)
+	return p.Name, err == nil && slices.Contains(Find(h, kit.Vault).Removable(), file)
 }
 
 // Staying returns the files that Remove leaves.

@@ -29,6 +29,7 @@ const (
 type Matcher struct {
 	vault ident.CID
 	owner ident.PublicKey
+	title string          // of the kit's page
 	names map[string]bool // of the files at Paths
 	sizes map[int64]bool  // of the noted files, and of those in Dir
 }
@@ -36,7 +37,7 @@ type Matcher struct {
 // NewMatcher reads only in the home. A kit may lie on a mount that does not answer.
 func NewMatcher(h local.Home, p local.Profile) *Matcher {
 	first, _ := p.FirstCharter() // no vault opens without it
-	m := &Matcher{vault: p.Vault, owner: first.Owner, names: map[string]bool{}, sizes: map[int64]bool{}}
+	m := &Matcher{vault: p.Vault, owner: first.Owner, title: "holdfast " + p.Name, names: map[string]bool{}, sizes: map[int64]bool{}}
 	for _, f := range append(readRecord(h), describeDir(h)...) {
 		m.sizes[f.size] = true
 	}
@@ -52,7 +53,7 @@ func (m *Matcher) Suspects(name string, size int64) bool {
 	if size < smallestSecret || size > fileLimit {
 		return false
 	}
-	usual := []string{"kit.txt", "kit.html", ".keys", "pair.txt", "keys.toml", "tokens.toml"}
+	usual := []string{"kit.txt", "kit.html", ".keys", "pair.txt", "keys.toml", "tokens.toml", m.title + ".pdf"}
 	isUsual := slices.ContainsFunc(usual, func(end string) bool { return strings.HasSuffix(name, end) })
 	return isUsual || m.names[name] || m.sizes[size]
 }
@@ -60,6 +61,12 @@ func (m *Matcher) Suspects(name string, size int64) bool {
 // Matches reports whether a file is one that no backup stores.
 func (m *Matcher) Matches(name string, file io.ReaderAt, size int64) bool {
 	return m.Judge(name, file, size) == archiver.SecretKit
+}
+
+// HasKit is Matches, and also true of a longer text with the words.
+func (m *Matcher) HasKit(name string, content []byte) bool {
+	secret := m.Judge(name, bytes.NewReader(content), int64(len(content)))
+	return secret == archiver.SecretKit || secret == archiver.SecretQuoted
 }
 
 // Judge says which secret a file holds.
@@ -73,6 +80,9 @@ func (m *Matcher) Judge(name string, file io.ReaderAt, size int64) archiver.Secr
 	if identity.BeginsAsSaved(start) {
 		return archiver.SecretKit
 	}
+	if size <= fileLimit && bytes.HasPrefix(start, []byte("%PDF-")) && m.isPrinted(readStart(file, size)) {
+		return archiver.SecretKit
+	}
 	if size > fileLimit || isBinary(start) {
 		return archiver.NoSecret
 	}
@@ -80,16 +90,21 @@ func (m *Matcher) Judge(name string, file io.ReaderAt, size int64) archiver.Secr
 	if size > startSize {
 		content = readStart(file, size)
 	}
-	if hasWideMark(content) {
-		content = []byte(typed.Decode(content))
-	}
-	if secret := m.judgeWords(name, content); secret != archiver.NoSecret {
-		return secret
+	content = narrowed(content)
+	if other, hasWords := m.besideWords(name, content); hasWords && other <= mostOtherBytes {
+		return archiver.SecretKit
+	} else if hasWords {
+		return archiver.SecretQuoted
 	}
 	if local.IsPairText(content) || accesskeys.IsFile(content) {
 		return archiver.SecretKeys
 	}
 	return archiver.NoSecret
+}
+
+// isPrinted reports whether a browser has made a PDF of the kit's page. Only its title is plain text there.
+func (m *Matcher) isPrinted(pdf []byte) bool {
+	return bytes.Contains(pdf, []byte("/Title ("+m.title+")")) || bytes.Contains(pdf, []byte("/Title("+m.title+")"))
 }
 
 // startSize is what one call reads. Most files end within it, or show there that they are no text.
@@ -106,31 +121,34 @@ func hasWideMark(start []byte) bool {
 	return bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff"))
 }
 
+// narrowed turns UTF-16 into UTF-8.
+func narrowed(content []byte) []byte {
+	if hasWideMark(content) {
+		return []byte(typed.Decode(content))
+	}
+	return content
+}
+
 func isBinary(start []byte) bool { return bytes.IndexByte(start, 0) >= 0 && !hasWideMark(start) }
 
-// judgeWords tells a copy of the kit from a person's notes that quote its words, which have to be backed up. Under the
-// name of a noted file, any text that opens the vault is the kit.
-func (m *Matcher) judgeWords(name string, content []byte) archiver.Secret {
+// besideWords finds the vault's words in a text, and counts the bytes that are not the kit's. Under the name of a noted
+// file, the words may be in any form that opens the vault.
+//
+// SPEC: A file with the 24 words and at most 500 bytes that are not the kit's is left out, and so is the kit's page as a PDF.
+func (m *Matcher) besideWords(name string, content []byte) (other int, hasWords bool) {
 	phrases := seal.PhrasesIn(content, mostPhrases)
 	if len(phrases) == 0 && !m.names[name] {
-		return archiver.NoSecret
+		return 0, false
 	}
 	kit, err := local.ReadKit(bytes.NewReader(content))
-	opens := err == nil && m.opens(kit)
-	if opens && m.names[name] {
-		return archiver.SecretKit
-	}
-	if !opens { // added lines may confuse the reader
+	if err != nil || !m.opens(kit) { // added lines may confuse the reader
 		own := slices.IndexFunc(phrases, m.isOwners)
 		if own < 0 {
-			return archiver.NoSecret
+			return 0, false
 		}
 		kit = local.Kit{Entropy: phrases[own]}
 	}
-	if isCopy(typed.Text(content), kit) {
-		return archiver.SecretKit
-	}
-	return archiver.SecretQuoted
+	return otherBytes(typed.Text(content), kit), true
 }
 
 func (m *Matcher) opens(kit local.Kit) bool { return kit.Vault == m.vault || m.isOwners(kit.Entropy) }

@@ -203,36 +203,51 @@ func kitStaysOut(s *shoptest.Shop, backUp caller) {
 	notes := func(lines int) string { return strings.Repeat("The copy is at the bank.\n", lines) }
 	wide := "\xff\xfe" + strings.Join(strings.Split(kit, ""), "\x00") + "\x00"
 	copies := map[string]string{
-		"copy": kit, "page": s.Read(s.Kit + ".html"), "words": words + "\n", "noted": notes(3) + kit + notes(7), "named": "name: my shop\nphrase: unknown\n" + kit,
+		"copy": kit, "page": s.Read(s.Kit + ".html"), "words": words + "\n", "noted": notes(3) + kit + notes(17), "named": "name: my shop\nphrase: unknown\n" + kit,
 		"windows": strings.ReplaceAll(kit, "\n", "\r\n"), "mac": strings.ReplaceAll(kit, "\n", "\r"), "wide": wide,
+		"mailed": strings.ReplaceAll(kit, "\n", "\n> "), "numbered": "1. " + strings.ReplaceAll(words, " ", "\n2. "),
+		"logins": "bank,anna,secret\nholdfast,," + words, "a.pdf": "%PDF-1.4\n<</Title (holdfast shop)>>\x00 and the glyphs",
 	}
-	files := map[string]string{"typed": notes(11) + kit, "diary": notes(5000) + "The words are " + words + ", Anna says.\n"}
+	files := map[string]string{
+		"typed": notes(21) + kit, "diary": notes(5000) + "The words are " + words + ", Anna says.\n",
+		"export": strings.Repeat(`{"pin":"1234"},`, 50) + words, "b.pdf": "%PDF-1.4\n<</Title (holdfast shop costs)>>\x00 and the glyphs",
+	}
 	maps.Copy(files, copies)
 	for name, content := range files {
 		put(s, filepath.Join(dir, name), content)
 	}
 	typed := filepath.Join(dir, "typed")
 	s.Has(backUp(s, order{paths: []string{dir, s.Kit}}, 0), dir+"/diary is backed up, and has the 24 words of this vault's kit", typed+" is backed up")
-	stored := map[string]bool{s.Kit: false, dir + "/diary": true, typed: true}
+	stored := map[string]bool{s.Kit: false, dir + "/diary": true, typed: true, dir + "/export": true, dir + "/b.pdf": true}
 	for name := range copies {
 		stored[dir+"/"+name] = false
 	}
 	wantStored(s, stored)
+	status, _ := s.Run(0, "status")
+	for name := range files {
+		hasText := name == "noted" || name == "named" || name == "logins"
+		if strings.Contains(status, dir+"/"+name+" is not backed up") != hasText {
+			s.Errorf("status names %s: %t", name, !hasText)
+		}
+	}
 
 	s.Run(0, "vault", "paper", "--phrase-file", typed, "--page", dir+"/printed")
 	backUp(s, order{paths: []string{dir, s.Kit}}, 0)
-	wantStored(s, map[string]bool{typed: false, dir + "/printed": false, dir + "/diary": true})
+	wantStored(s, map[string]bool{typed: true, dir + "/printed": false, dir + "/diary": true})
 	found, _ := s.Run(0, "doctor")
-	s.Has(found, "the recovery kit is in 1 snapshot", "holdfast vault move")
+	s.Has(found, "the recovery kit is in 2 snapshots", "holdfast vault move")
 
 	put(s, dir+"/later", "new")
 	s.Run(0, "restore", "latest:"+dir, "--target", dir, "--delete")
 	if local.Absent(dir+"/later") != nil || s.Read(dir+"/copy") != kit || s.Read(typed) != files["typed"] {
 		s.Error("a restore with --delete has not removed exactly the new file")
 	}
-	put(s, typed, strings.Repeat("no kit any more\n", 20))
+	put(s, dir+"/logins", "bank,anna,secret\n")
+	if status, _ = s.Run(0, "status"); strings.Contains(status, dir+"/logins") {
+		s.Error("status names a file that no longer has the words")
+	}
 	backUp(s, order{paths: []string{dir, s.Kit}}, 0)
-	wantStored(s, map[string]bool{typed: true})
+	wantStored(s, map[string]bool{dir + "/logins": true})
 }
 
 func keyFilesStayOut(s *shoptest.Shop, backUp caller) {
@@ -353,4 +368,14 @@ func TestKeepRulesSpareTheSoundCopyOfATornDatabase(t *testing.T) {
 	s.Has(plan, "the newest with a sound copy")
 	s.Run(0, "config", "change", "shop", "--without-dump", till)
 	s.Run(0, "run", "shop")
+}
+
+func TestDoctorNamesTheCheckedRemovalAndALockingDump(t *testing.T) {
+	s := shoptest.New(t)
+	put(s, inHome("kit", "shop-kit.txt"), s.Read(s.Kit))
+	program := s.Path("mysqldump")
+	s.Must(os.WriteFile(program, []byte("#!/bin/sh\necho MySQL Community Server\n"), 0o700))
+	put(s, inHome("holdfast.toml"), "[jobs.mysql]\ncommand = ['"+program+"', '--single-transaction']\nstdin-name = 'mysql.sql'\n")
+	found, _ := s.Run(0, "doctor")
+	s.Has(found, "holdfast vault paper --printed --vault shop", "job mysql takes a global lock", `add "--set-gtid-purged=OFF"`)
 }

@@ -3,15 +3,12 @@ package jobcmd
 import (
 	"context"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/doctor"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
-	"holdfast/internal/system/mounts"
-	"holdfast/internal/system/shell"
 	"holdfast/node"
 	"holdfast/recovery/keptkit"
 	"holdfast/vault"
@@ -28,7 +25,7 @@ func findKits(ctx context.Context, h local.Home) doctor.Kits {
 
 func (e *examination) kits() {
 	for _, path := range e.onDisk.Found {
-		e.note(node.Dubious, "kit", remedy.Remedy{Text: kitHint(e.home, path)}, "%s holds a vault's recovery kit, which gives a thief all of its data", path)
+		e.note(node.Dubious, "kit", kitHint(e.home, path), "%s holds a vault's recovery kit, which gives a thief all of its data", path)
 	}
 	if len(e.onDisk.Unread) > 0 {
 		e.note(node.Skipped, "kit", remedy.Remedy{}, "not searched: %s", prose.Some(e.onDisk.Unread))
@@ -38,12 +35,15 @@ func (e *examination) kits() {
 	}
 }
 
-// kitHint advises no deletion on another disk, which may be the stick with the owner's copy.
-func kitHint(h local.Home, path string) string {
-	if !mounts.Shared(filepath.Dir(path), h.Dir) {
-		return "it may be the only copy: take it or its disk away from this machine"
+// kitHint advises no deletion but the one that first asks for words from a copy: any file may be the only kit.
+func kitHint(h local.Home, path string) remedy.Remedy {
+	if keptkit.HasOtherText(path) {
+		return remedy.Stepf("it has other text too: once the kit is on paper, take the words out of that file")
 	}
-	return "it may be the only copy: print it or copy it off this machine, and only then: rm " + shell.Quote(path)
+	if name, found := keptkit.Remover(h, path); found {
+		return remedy.Stepf("it may be the only copy: print it, and then: %v", remedy.Command{"vault", "paper", "--printed", "--vault", name})
+	}
+	return remedy.Stepf("it may be the only copy: take it or its disk away from this machine")
 }
 
 // storedKits names the files of the vault's kit that its own snapshots have. Only new words cure that for certain: a
