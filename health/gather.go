@@ -69,6 +69,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	if f.Note(PartData, err); err != nil {
 		return
 	}
+	st.OwnPart = true
 	f.Status, f.Evidence = st, status.Evidence(ctx, s.Replica)
 	f.Margin, f.Readiness = st.CountLosses(f.Ends), charters.ReadinessOf(s.Replica.Chain(), f.Now)
 	f.Sources, err = s.Catalog.Sources(ctx)
@@ -77,7 +78,7 @@ func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
 	f.Steps = f.askDueSteps(ctx, s)
 	f.Handover = HandoverOf(s, st)
 	f.Copies = CountCopies(s, &f.Status)
-	f.KitHere = f.Status.OnlyHere.Kit
+	f.KitHere, f.Unsaved = f.Status.OnlyHere.Kit, keptkit.UnsavedText(s.Replica)
 	FindLeads(ctx, s, &f.Status)
 	f.NotOnPaper = notOnPaper(s)
 	f.Moves = f.movesOf(s)

@@ -152,7 +152,7 @@ func InCopy(st status.Status) string {
 func (f Facts) atRisk(next remedy.Plan) concern.Concern {
 	st, vault := f.Status, "vault "+f.Name
 	text := "all of " + vault + " can be read, but too much spare data is missing; " + Margin(st)
-	if doubt := st.Buckets.Doubt(); doubt != nil {
+	if doubt := st.BucketDoubt(); doubt != nil {
 		text = vault + " lacks spare data, and " + doubt.Error()
 	}
 	c := critical(DataAtRisk, "", notSafe+text+prose.Mark(!st.AcceptsBackups(), "; no backup is possible")+
@@ -180,7 +180,7 @@ func (f Facts) unknown(next remedy.Plan) concern.Concern {
 	c.Wait = concern.Patience
 	switch {
 	case DoubtsBuckets(findings):
-		if c.Subject = notKnown + WhyBucketsUnknown(findings, f.Status); errors.Is(findings.Doubt, bucketview.ErrBlind) {
+		if c.Subject = notKnown + WhyBucketsUnknown(findings, f.Status); errors.Is(findings.Doubt, bucketview.ErrLacksKey) {
 			return f.bucketsHidden(c)
 		}
 	case len(f.Standing.Older) > 0:
@@ -196,13 +196,10 @@ func (f Facts) unknown(next remedy.Plan) concern.Concern {
 	return c
 }
 
-// bucketsHidden is the lasting verdict of a device that may not read. It must not hide that backups have stopped.
+// bucketsHidden is the lasting verdict of a device that lacks the newest key. It must not hide that backups have stopped.
 func (f Facts) bucketsHidden(c concern.Concern) concern.Concern {
-	if f.Status.AcceptsBackups() && f.Status.Buckets.LacksKey {
-		return warning(BucketsHidden, "", c.Subject, HintNewestKey())
-	}
 	if f.Status.AcceptsBackups() {
-		return warning(BucketsHidden, "", c.Subject, c.Plan()...)
+		return warning(BucketsHidden, "", c.Subject, HintNewestKey())
 	}
 	c.Kind, c.Wait = NoBackups, waitIf(f.awaitsAnswers())
 	return c

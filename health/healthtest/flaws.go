@@ -74,7 +74,7 @@ func ofData() []Flaw {
 		{health.HistoryMissing, "show less of vault shop", func(f *health.Facts) {
 			f.Standing.Older, f.Standing.Freshness = []string{"till"}, ledger.FreshUnknown
 		}},
-		{health.BucketsHidden, "may not read", func(f *health.Facts) { f.Status.Buckets = &bucketview.State{Blind: true} }},
+		{health.BucketsHidden, "new key", func(f *health.Facts) { f.Status.Buckets = &bucketview.State{Blind: true, LacksKey: true} }},
 		{health.BucketsAlarm, "waited for a commit", func(f *health.Facts) {
 			f.Status.Buckets = &bucketview.State{Asked: Now(), Report: tablestore.Report{Restartable: true, Uncommitted: 100}}
 		}},

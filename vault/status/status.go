@@ -54,6 +54,7 @@ type Status struct {
 	Places     *Places        // the same in disks and machines; nil unless a person's own store has shards
 	OnlyHere   OnlyHere       // what this machine would take along; no verdict depends on it
 	Sites      sites.Report   // what the loss of each zone would do; no verdict depends on it
+	OwnPart    bool           // the verdict leaves out what this device's rights hide
 	Effective  custody.Effective
 	Law        []string // who holds more of a segment than may be lost, a line each: the first ones
 	LawCount   int      // of all such segments and parties

@@ -99,7 +99,18 @@ func (st Status) Findings(standing poll.Standing) Findings {
 	return st.withBuckets(Findings{
 		Deleted: st.allDeleted(standing), Segments: r.Segments, Shards: r.Shards, Lost: r.LostCount, Doubtful: st.Doubtful, Missing: r.Shards - r.Live, Margin: st.MarginSafe(mayFail) && !st.exposed(),
 		CutOff: st.Reach.Segments, Freshness: standing.Freshness, Accepts: st.AcceptsBackups(),
-	}).Doubting(standing.Enough()).Doubting(st.Buckets.Doubt())
+	}).Doubting(standing.Enough()).Doubting(st.BucketDoubt())
+}
+
+// BucketDoubt says why the newest writes to the buckets weigh on the verdict; nil if they do not. A key that the device
+// lacks does weigh, since a person can bring it.
+//
+// SPEC: A device raises no alarm about what its rights hide from it.
+func (st Status) BucketDoubt() error {
+	if b := st.Buckets; st.OwnPart && b != nil && b.Blind && !b.LacksKey {
+		return nil
+	}
+	return st.Buckets.Doubt()
 }
 
 // MarginSafe is SafeMargin for the charter that the status was made under.

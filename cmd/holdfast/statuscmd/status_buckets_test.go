@@ -75,3 +75,20 @@ func TestACheckThatCannotReadTheBucketsIsNotSafe(t *testing.T) {
 		}
 	}
 }
+
+func TestHiddenBucketsRaiseNoAlarm(t *testing.T) {
+	for name, c := range map[string]struct {
+		buckets bucketview.State
+		alarms  bool
+	}{
+		"the device may not read": {bucketview.State{Blind: true}, false},
+		"it lacks the new key":    {bucketview.State{Blind: true, LacksKey: true}, true},
+		"no seat answers":         {bucketview.State{Err: errors.New("no answer")}, true},
+	} {
+		f := wholeBut(c.buckets).Facts
+		f.Status.OwnPart = true
+		if f.Verdict().Safe() == c.alarms || (viewOf(f).end(true) != nil) != c.alarms || (len(f.Look(f.Now).Concerns) > 0) != c.alarms {
+			t.Errorf("%s: the verdict is %s, with %v", name, f.Verdict(), f.Concerns())
+		}
+	}
+}

@@ -18,10 +18,10 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	zones := health.SitesClause(st.Sites)
 	switch f.Verdict() {
 	case status.VerdictSafe:
-		return remedy.Stepf("%severy byte is there; %s%v%s; %s", health.SafeLabel(st), health.Margin(st), olderMargin(f, ch), zones, provedSince(st))
+		return remedy.Stepf("%s%s is there; %s%v%s; %s", health.SafeLabel(st), everyByte(st), health.Margin(st), olderMargin(f, ch), zones, provedSince(st))
 	case status.VerdictReduced:
-		return remedy.Stepf("%severy byte can be read; %s; %d of %s are missing; %s; next: %v",
-			health.SafeLabel(st), health.Margin(st)+zones, f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), plan(st.NextForShards(ch, standing)))
+		return remedy.Stepf("%s%s can be read; %s; %d of %s are missing; %s; next: %v",
+			health.SafeLabel(st), everyByte(st), health.Margin(st)+zones, f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), plan(st.NextForShards(ch, standing)))
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing, plan)
 	case status.VerdictUnknown:
