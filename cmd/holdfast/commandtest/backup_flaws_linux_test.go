@@ -67,7 +67,7 @@ func TestEachReaderKnowsOfATornDatabase(t *testing.T) {
 func TestADumpThatBreaksOffIsTorn(t *testing.T) {
 	const cut = "--\n-- PostgreSQL database dump\n--\nCOPY sale FROM stdin;\n1\n"
 	s := shoptest.New(t)
-	job := "[jobs.dump]\ncommand = ['sh', '-c', 'cat " + s.Path("out") + " # pg_dump']\nstdin-name = 'shop.sql'\nkeep.last = 1\n"
+	job := "[jobs.dump]\ncommand = ['sh', '-c', 'cat " + s.Path("out") + " # pg_dump']\nstdin-name = 'shop.sql'\n"
 	put(s, inHome("holdfast.toml"), job)
 	put(s, s.Path("out"), cut+"-- PostgreSQL database dump complete\n")
 	s.Run(0, "run", "dump")
