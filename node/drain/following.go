@@ -13,7 +13,7 @@ import (
 // HeldVote is what keeps the members of a vault from taking over this node's vote.
 type HeldVote struct {
 	Vault    string              `json:"vault"`
-	Obstacle ledger.ObstacleKind `json:"obstacle"`
+	Obstacle ledger.ObstacleKind `json:"obstacle"`       // what the step waits for
 	By       string              `json:"by,omitempty"`   // the name of the candidate that is meant
 	Until    time.Time           `json:"until,omitzero"` // when it ends by itself
 }
