@@ -44,6 +44,9 @@ func (t *Tracker) Carry(from *Tracker, rename func(name string) (string, bool)) 
 	if added := t.members[before:]; len(added) > 0 {
 		t.carryMarks(from, added)
 		t.carryFolders(from, rename)
+		if t.Git == nil {
+			t.Git = from.Git
+		}
 	}
 	return !lacksSome || len(t.members)-before >= SampleSize/4
 }

@@ -114,7 +114,7 @@ func (l *Look) finishFolders(alarmed, ofYoungData bool) (news News) {
 	for _, f := range l.Folders {
 		if f.met || !l.whole && !f.gone {
 			staying = append(staying, folder{Path: f.Path, Born: f.Born, Least: f.Least, Excused: f.staysExcused})
-		} else if !f.Excused {
+		} else if !f.Excused && !l.isGitsDoing(string(f.Path)) {
 			gone = append(gone, f)
 		}
 	}

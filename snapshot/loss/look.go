@@ -38,6 +38,7 @@ type Look struct {
 	unseen  map[uint64]bool     // of a stored census
 	thinAt  int
 	folders folderLook
+	git     gitLook
 
 	logSeries map[uint32]bool // see seeLog
 
@@ -54,13 +55,14 @@ func (t *Tracker) Look(now time.Time, p Policy) *Look {
 		Tracker: t, Policy: p, now: now.UnixMilli(), after: t.Tally, thinAt: len(t.members) + 2*SampleSize,
 		byName: map[uint64]*member{}, met: map[*member]bool{}, guarded: map[*member]float32{}, sought: map[uint64]int{},
 		unseen: t.lastCensus().contents().Set(), folders: folderLook{added: map[string]*folder{}, doubted: map[string]*folder{}},
-		logSeries: map[uint32]bool{},
+		logSeries: map[uint32]bool{}, git: gitLook{packed: map[string]int64{}},
 	}
 	if span(l.now, t.Time) < 2*time.Second { // each look has a time of its own
 		l.now = max(l.now, t.Time+1)
 	}
 	t.Time = min(t.Time, l.now-1) // the clock may have been set back
 	l.forget()
+	l.forgetRefilled()
 	l.measureLife()
 	limit(where(t.in(present), func(m *member) bool { return m.Chance > 0 && l.hasSettledName(m) }))
 	for _, m := range t.in(present, leaving, missing, told) {
@@ -113,10 +115,18 @@ func (t *Tracker) hash(name string) uint64 {
 
 // See takes in an item that is there, and reports whether it is a settled one of the sample.
 func (l *Look) See(it Item) (settled bool) {
-	l.seeFolders(it)
-	l.seeLog(it)
+	if l.whole {
+		l.after.Items++
+		l.after.Bytes += it.Size
+	}
 	l.newest = max(l.newest, it.Modified.UnixMilli(), 1)
 	delete(l.unseen, it.Content)
+	if l.isRefilled(it.Name) { // it is in no sample, so it is no heir of a file that was moved here
+		return false
+	}
+	l.seeFolders(it)
+	l.seeLog(it)
+	l.seeGit(it)
 	name := l.hash(it.Name)
 	quiet := l.whole && it.Modified.UnixMilli() < l.Scanned
 	m := l.byName[name]
@@ -124,10 +134,6 @@ func (l *Look) See(it Item) (settled bool) {
 		m = l.draw(name, it, quiet)
 	} else if m.Content != it.Content || m.Size != it.Size {
 		m = l.replace(m, it)
-	}
-	if l.whole {
-		l.after.Items++
-		l.after.Bytes += it.Size
 	}
 	if m == nil {
 		return false

@@ -21,6 +21,8 @@ type Listing func(see func(Item)) error
 // Missing holds the items of one loss, and which of them a later state has again. It is for one goroutine.
 type Missing struct {
 	items []missingItem // in the order of their names' hashes
+	// copies has how often the state before had each content, and found how often the later one has. Both are nil in a bucket.
+	copies, found map[uint64]int
 }
 
 type missingItem struct {
@@ -44,6 +46,9 @@ func nameHash(name string) uint64 {
 func FindMissing(c Change, p Policy, before, after Listing) (*Missing, error) {
 	m, listed := &Missing{}, Tally{}
 	err := before(func(it Item) {
+		if p.isRefilled(it.Name) {
+			return
+		}
 		listed.Items++
 		listed.Bytes += it.Size
 		if listed.Items <= mostCompared {
@@ -53,12 +58,18 @@ func FindMissing(c Change, p Policy, before, after Listing) (*Missing, error) {
 	if err != nil || listed.Items > mostCompared || listed.Items < int64(c.leastGone()) {
 		return &Missing{}, err
 	}
+	if !p.Live {
+		m.copies, m.found = map[uint64]int{}, map[uint64]int{}
+		for _, it := range m.items {
+			m.copies[it.content]++
+		}
+	}
 	slices.SortFunc(m.items, func(a, b missingItem) int { return cmp.Compare(a.name, b.name) })
 	newNames := map[uint64]int{} // by their contents
 	err = after(func(it Item) {
 		if old := m.find(it.Name); old != nil {
 			old.compare(it)
-		} else if len(newNames) < mostCompared/8 {
+		} else if len(newNames) < mostCompared/8 && !p.isRefilled(it.Name) {
 			newNames[it.Content]++
 		}
 	})
@@ -143,6 +154,7 @@ func (m *Missing) allowEdits(p Policy, listed Tally) {
 
 // Reset begins the listing of a later state.
 func (m *Missing) Reset() {
+	clear(m.found)
 	for i := range m.items {
 		m.items[i].isBack = false
 	}
@@ -150,9 +162,17 @@ func (m *Missing) Reset() {
 
 // See takes in an item of that state.
 func (m *Missing) See(it Item) {
+	m.SeeContent(it)
 	if lost := m.find(it.Name); lost != nil {
 		changedAgain := lost.isEdit && it.Content != lost.then
 		lost.isBack = lost.is(it) || changedAgain
+	}
+}
+
+// SeeContent is See for an item of another place, whose name says nothing.
+func (m *Missing) SeeContent(it Item) {
+	if m.copies[it.Content] > 0 && !IsRefilled(it.Name) {
+		m.found[it.Content]++
 	}
 }
 
@@ -168,8 +188,13 @@ func (m *Missing) DependsOn(name string) bool {
 // AreBack reports whether that state has them all.
 //
 // SPEC: A loss ends when all its items have their former names and contents.
+// In a backup, a file is also back under another name, once there are as many files with its content as before the loss.
 func (m *Missing) AreBack() bool {
-	return len(m.items) > 0 && !slices.ContainsFunc(m.items, func(it missingItem) bool { return !it.isBack })
+	isGone := func(it missingItem) bool {
+		isElsewhere := m.copies != nil && m.found[it.content] >= m.copies[it.content]
+		return !it.isBack && !isElsewhere
+	}
+	return len(m.items) > 0 && !slices.ContainsFunc(m.items, isGone)
 }
 
 // SettleAgain gives the items that are back the age of the oldest in their place, so that a second loss counts at once.

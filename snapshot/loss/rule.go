@@ -136,7 +136,7 @@ func (l *Look) isRoutine(m *member, age time.Duration) bool {
 func (l *Look) classify(m *member) state {
 	isRewrittenEarly := m.Fate == overwritten && !l.hasSettledContent(m)
 	switch {
-	case m.Chance == 0:
+	case m.Chance == 0, m.Fate == deleted && l.git.isPacked(m.path, m.Size):
 		return dropped
 	case l.hasSettledName(m) && isRewrittenEarly && shrinks(m.Size, l.sizeNow(m)):
 		return shrinking

@@ -23,6 +23,8 @@ type Tracker struct {
 
 	Began int64 `cbor:"began,omitempty" json:",omitempty"` // the time of a writer's first look at a bucket
 
+	Git []uint32 `cbor:"git,omitempty" json:",omitempty"` // sorted hashes of the packs and branches at the last look
+
 	members []*member
 	odds    [2]odds
 	losing  bool // the last loss goes on

@@ -154,6 +154,7 @@ func (l *Look) remember() {
 	l.Marks = slices.DeleteFunc(l.Marks, func(m Mark) bool { return !needed[m.Time] })
 	l.Mark = Mark{Time: l.now, Tally: l.after}
 	l.States = nil
+	l.Git = slices.Sorted(slices.Values(l.git.signs))
 	believesDates := l.Live && !l.Strict
 	if believesDates && l.Scanned == 0 {
 		l.Began = l.now

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"path"
 	"slices"
+	"strings"
 
 	"holdfast/snapshot/loss"
 )
@@ -46,6 +47,9 @@ type Counter struct {
 func (c *Counter) Add(file string, size int64) {
 	c.size.Items++
 	c.size.Bytes += size
+	if loss.IsRefilled(strings.TrimPrefix(file, "/")) {
+		return
+	}
 	mark := Fingerprint(file, size)
 	if i, known := slices.BinarySearch(c.lowest, mark); !known && i < sampleSize {
 		c.lowest = slices.Insert(c.lowest[:min(len(c.lowest), sampleSize-1)], i, mark)
