@@ -120,13 +120,14 @@ func writeReviewed(o *order) (flags []string, _ error) {
 	return []string{"--take-over", "--resume=" + file}, atomicfile.WriteFile(file, []byte(text), 0o600)
 }
 
-// leftBehind names each path of the earlier backups that lies in none of the folders.
+// leftBehind names each path of the earlier backups that is in none of the folders, neither in its old place nor as a recovered copy.
 func leftBehind(f overview.Facts, folders []string) (points []phrase) {
 	for _, src := range f.Sources {
 		for _, path := range src.AllPaths {
 			holds := func(folder string) bool {
 				inside, err := filepath.Rel(folder, path)
-				return err == nil && filepath.IsLocal(inside)
+				isInside := err == nil && filepath.IsLocal(inside)
+				return isInside || filepath.Base(folder) == filepath.Base(path) || resume.FolderIn(folder, path) != ""
 			}
 			if !slices.ContainsFunc(folders, holds) {
 				points = append(points, say("resume_left_out", "path", path, "host", src.Host))

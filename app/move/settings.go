@@ -23,7 +23,7 @@ func (m *Move) noteSettings(ctx context.Context, from *source) error {
 	if m.Stage == Moved {
 		return nil
 	}
-	found, err := settings.Read(ctx, from.Catalog, time.Time{})
+	found, err := settings.ReadToResume(ctx, from.Catalog, time.Time{})
 	switch {
 	case err != nil && from.Replica.Rights().CanAppend():
 		from.Replica.Warn("a first backup with other paths may not notice a sudden loss: %v", err)

@@ -15,7 +15,7 @@ func (r Run) Recall(ctx context.Context, v *vault.Session) {
 		return
 	}
 	book := r.Successor().Book()
-	found, err := settings.Read(ctx, v.Catalog, r.AsOf)
+	found, err := settings.ReadToResume(ctx, v.Catalog, r.AsOf)
 	if err != nil {
 		r.Show(LostUnknown{err})
 		_ = book.Update(func(record *resume.Record) { record.Unread = true }) // the step has failed in any case

@@ -5,6 +5,8 @@ package resume
 import (
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -52,6 +54,46 @@ func TestAJobIsOpenUntilAllOfItIsDone(t *testing.T) {
 			if open := l.Open(settings.Settings{Jobs: []settings.Job{{Name: "other", Keys: keys}}}); len(open) != want {
 				t.Errorf("with %v, open are %v", keys, open)
 			}
+		}
+	}
+}
+
+func TestRulesFollowAFolderOfAnyName(t *testing.T) {
+	root := t.TempDir()
+	at := func(path string) string { return filepath.Join(root, filepath.FromSlash(path)) }
+	job := func(name, pattern, keep string) settings.Job {
+		keys := settings.Keys{}.With("paths", at("old/"+name)).With("exclude", pattern, at("old/"+name+"/private"))
+		return settings.Job{Name: name, Keys: keys.With("keep.within", keep)}
+	}
+	shop, photos := job("shop", "*.bak", "120d"), job("photos", "*.raw", "9d")
+	for _, dir := range []string{"recovered/old/shop", "recovered/old/photos", "laden", "bilder"} {
+		if err := os.MkdirAll(at(dir), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		old                []settings.Job
+		typed, names, keep string
+		excluded           []string
+	}{
+		{[]settings.Job{shop}, "laden", "shop", "120d", []string{"*.bak", at("laden/private")}},
+		{[]settings.Job{shop}, "recovered", "shop", "120d", []string{"*.bak", at("recovered/old/shop/private")}},
+		{[]settings.Job{shop}, "old/shop/orders", "shop-files", "120d", []string{"*.bak"}},
+		{[]settings.Job{shop, photos}, "recovered", "shop photos", "120d 9d", []string{"*.bak", "*.raw", at("recovered/old/photos/private")}},
+		{[]settings.Job{shop, photos}, "laden bilder", "shop-files photos-files", "120d 9d", []string{"*.bak", "*.raw", at("bilder/private")}},
+	} {
+		var typed, names, keep []string
+		for _, folder := range strings.Fields(c.typed) {
+			typed = append(typed, at(folder))
+		}
+		for _, j := range RulesFor([]settings.Machine{{Settings: settings.Settings{Jobs: c.old}}}, typed) {
+			names, keep = append(names, j.Name), append(keep, j.Keys.Values("keep.within")...)
+			if has := j.Keys.Values("exclude"); len(Union(has, c.excluded)) > len(has) || !reflect.DeepEqual(j.Paths(), typed) {
+				t.Errorf("%s: job %s has %v", c.typed, j.Name, j.Keys)
+			}
+		}
+		if strings.Join(names, " ") != c.names || strings.Join(keep, " ") != c.keep {
+			t.Errorf("%s: the jobs %q keep %q", c.typed, names, keep)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (v Vault) Machines(ctx context.Context) ([]settings.Machine, error) {
 		return nil, err
 	}
 	defer s.Close()
-	return settings.Read(ctx, s.Catalog, time.Time{})
+	return settings.ReadToResume(ctx, s.Catalog, time.Time{})
 }
 
 // Loss is what would become of a vault without some operators.
