@@ -42,9 +42,11 @@ type Snapshot struct {
 // Flaw is something that is known against a snapshot. If the snapshot is restored as Latest, a flaw in what is asked
 // for gives ErrIncomplete.
 type Flaw struct {
-	// Kind is "loss" after an open sudden loss, "missing_disk", or "torn_database". Later releases may add kinds.
+	// Kind is "loss" after a sudden loss, "missing_disk", or "torn_database". Later releases may add kinds.
 	Kind string
 	Path string // in the snapshot
+	// Ended says that the loss was accepted, or that its data is back. Such a flaw gives no error.
+	Ended bool
 }
 
 // Snapshots lists snapshots, oldest first.
@@ -73,7 +75,7 @@ func describe(snap catalog.Snapshot) Snapshot {
 		s.Paths = append(s.Paths, string(p))
 	}
 	for _, f := range snap.Flaws("/", restorer.Options{}) {
-		s.Flaws = append(s.Flaws, Flaw{Kind: string(f.Kind), Path: cmp.Or(f.Path, "/")})
+		s.Flaws = append(s.Flaws, Flaw{Kind: string(f.Kind), Path: cmp.Or(f.Path, "/"), Ended: f.Loss.Ended})
 	}
 	for _, object := range info.Objects {
 		s.Objects = append(s.Objects, ID{object})

@@ -19,13 +19,24 @@ type Loss struct {
 	Disks bool `cbor:"disks,omitempty"`
 	// Beyond says, with Emptied, that the rest of the path has suddenly lost files too.
 	Beyond bool `cbor:"beyond,omitempty"`
-	// Back is when a backup found its files again, in milliseconds. It is set only in Snapshot.Returned.
+	// Back is when a backup found its files again, in milliseconds. It is set only in Snapshot.Returned and Regained.
 	Back int64 `cbor:"back,omitempty"`
 }
 
 // Is reports whether two records are of the same loss.
-func (l Loss) Is(other Loss) bool {
-	return l.Before == other.Before && string(l.Path) == string(other.Path) && l.Change.Gone == other.Change.Gone
+func (l Loss) Is(other Loss) bool { return l.IsAt(other) && l.Change.Gone == other.Change.Gone }
+
+// IsAt is Is whatever the figures, which each backup of an emptied path counts again.
+func (l Loss) IsAt(other Loss) bool {
+	return l.Before == other.Before && string(l.Path) == string(other.Path)
+}
+
+// LastLosses returns as many from the end of a list as a snapshot can name; nil for none.
+func LastLosses(all []Loss) []Loss {
+	if len(all) == 0 {
+		return nil
+	}
+	return all[max(0, len(all)-MaxLosses):]
 }
 
 // Lasting returns the loss as an ordinary one, which no backup judges again.

@@ -92,7 +92,11 @@ type Snapshot struct {
 	// Losses are the sudden losses of this source that were not accepted when it was made, oldest first.
 	Losses []Loss `cbor:"losses,omitempty"`
 	// Returned are its recent losses whose files are back, oldest first.
-	Returned []Loss   `cbor:"returned,omitempty"`
+	Returned []Loss `cbor:"returned,omitempty"`
+	// PastLosses mark it, and raise no alarm. They were open in another source or vault when it was made.
+	PastLosses []Loss `cbor:"past_losses,omitempty"`
+	// Regained are the losses of other sources whose data this source has had since Loss.Back.
+	Regained []Loss   `cbor:"regained,omitempty"`
 	Omitted  *Omitted `cbor:"omitted,omitempty"` // nil if the writer kept no record
 	Stats    Stats    `cbor:"stats"`
 	Changes  *Changes `cbor:"changes,omitempty"` // nil if the writer did not count them
@@ -226,7 +230,8 @@ func (s *Snapshot) validate() error {
 		bad = "invalid origin"
 	case slices.ContainsFunc(s.Retag, Retag.invalid):
 		bad = "invalid change of tags"
-	case max(len(s.Losses), len(s.Returned)) > MaxLosses || slices.ContainsFunc(slices.Concat(s.Losses, s.Returned), Loss.invalid):
+	case max(len(s.Losses), len(s.Returned), len(s.PastLosses), len(s.Regained)) > MaxLosses,
+		slices.ContainsFunc(slices.Concat(s.Losses, s.Returned, s.PastLosses, s.Regained), Loss.invalid):
 		bad = "invalid loss"
 	case !s.Stats.valid() || s.Changes != nil && !s.Changes.valid():
 		bad = "negative count"

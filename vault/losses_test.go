@@ -10,17 +10,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/health/lossalarm"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
 	"holdfast/ledger"
+	"holdfast/snapshot/restorer"
 	"holdfast/snapshot/retention"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
 	"holdfast/vault/clienttest"
 	"holdfast/vault/deletion/forget"
 	"holdfast/vault/devices"
+	"holdfast/vault/handover"
 )
 
 // lossShop backs up a folder of twenty files.
@@ -321,6 +324,106 @@ func TestALossEndsWhenAllItsFilesAreBack(t *testing.T) {
 			s.tells(again)
 		})
 	}
+}
+
+// marks returns for each loss that marks a snapshot whether it has ended.
+func (s lossShop) marks(id string) (ended []bool) {
+	session := s.owner.Synced()
+	defer session.Close()
+	snap, err := session.Catalog.Resolve(s.T.Context(), id, catalog.Filter{})
+	s.check(err)
+	e := session.Catalog.Examiner()
+	for _, f := range e.Marked(s.T.Context(), snap).Flaws("/", restorer.Options{}) {
+		ended = append(ended, f.Loss.Ended)
+	}
+	if holdsBack := len(e.OpenFlaws(s.T.Context(), snap, "/", restorer.Options{})) > 0; holdsBack != slices.Contains(ended, false) {
+		s.T.Errorf("ended are %v, and the snapshot is held back: %v", ended, holdsBack)
+	}
+	return ended
+}
+
+func TestJunkStaysMarkedHoweverItsLossEnds(t *testing.T) {
+	for name, end := range map[string]func(s lossShop, good string){
+		"accepted": func(s lossShop, good string) { s.decide(s.Merchant, good, backuprun.LossDecision{Accept: true}) },
+		"back":     func(s lossShop, _ string) { s.night("good") },
+		"back in a subfolder": func(s lossShop, _ string) {
+			s.check(os.Mkdir(filepath.Join(s.dir, "restored"), 0o700))
+			for i := range 20 {
+				s.check(os.WriteFile(filepath.Join(s.dir, "restored", fmt.Sprint(i)), fmt.Append(nil, "good", i), 0o600))
+			}
+			s.Backup(s.dir)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newLossShop(t)
+			good, junk := s.night("good"), s.night("junk")
+			open := s.marks(junk)
+			end(s, good)
+			s.tells()
+			got := slices.Concat(s.marks(good), open, s.marks(junk), s.marks(s.Backup(s.dir).ID()))
+			if !slices.Equal(got, []bool{false, true}) {
+				t.Errorf("the marks have ended: %v; want an open and then an ended one, both of the junk", got)
+			}
+		})
+	}
+}
+
+func TestAnAnswerThatTheDataIsBackTeachesNothing(t *testing.T) {
+	s := newLossShop(t)
+	s.Merchant = s.owner.Joined("till", devices.NewDevice{Rights: ledger.Full})
+	good, junk := s.night("good"), s.night("junk")
+	s.decide(s.owner, good, backuprun.LossDecision{Accept: true, Restored: true})
+	s.tells()
+	s.night("more junk")
+	s.tells(junk)
+}
+
+func TestDataIsBackInAnotherHome(t *testing.T) {
+	s := newLossShop(t)
+	old := s.joined("till")
+	good, junk := old.night("good"), old.night("junk")
+	heir, stranger := s.joined("new"), s.joined("other")
+	heir.dir, stranger.dir = filepath.Join(t.TempDir(), filepath.Base(s.dir)), t.TempDir()
+	s.check(os.Mkdir(heir.dir, 0o700))
+	stranger.night("good") // it has not taken the place of any machine
+	s.tells(good)
+	last := handover.Backup{Original: junk, Paths: [][]byte{[]byte(s.dir)}, Time: time.Now().UnixMilli()}
+	s.check(handover.Save(heir.Home.VaultDir("shop"), []handover.Backup{last}, time.Now()))
+	stillJunk := heir.night("junk")
+	s.tells(good)
+	back := heir.night("good")
+	s.tells()
+	s.check(os.WriteFile(filepath.Join(heir.dir, "1"), []byte("an ordinary edit"), 0o600))
+	edited := heir.Backup(heir.dir).ID()
+	s.tells()
+	if got := slices.Concat(s.marks(junk), s.marks(stillJunk), s.marks(back), s.marks(edited)); !slices.Equal(got, []bool{true, true}) {
+		t.Errorf("the marks have ended: %v; want one for each snapshot of junk", got)
+	}
+	old.night("junk") // so it was only a rehearsal
+	s.tells(good)
+}
+
+func TestAWipeBesideACacheIsALoss(t *testing.T) {
+	s := newLossShop(t)
+	cache := filepath.Join(s.dir, ".cache")
+	fill := func() {
+		s.check(os.MkdirAll(cache, 0o700))
+		for i := range 40 {
+			clienttest.WriteRandom(t, filepath.Join(cache, fmt.Sprint(i)), 1000)
+		}
+	}
+	fill()
+	s.night("good")
+	s.check(os.RemoveAll(cache))
+	s.night("good")
+	s.tells()
+	fill()
+	good := s.night("good")
+	s.night("")
+	s.tells(good)
+	s.check(os.RemoveAll(cache))
+	s.night("good")
+	s.tells()
 }
 
 func TestOneMissingFileKeepsALossOpen(t *testing.T) {

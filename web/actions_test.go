@@ -106,8 +106,9 @@ func TestEachActionRunsItsCommand(t *testing.T) {
 		{v + "veto?request=ea8ef63200&", "", "", "request <bdi>ea8ef632", "release veto --phrase-file=- -- ea8ef63200"},
 		{v + "undo?request=77aa01bc00&", "", "", "have undone", "trash undo -- 77aa01bc00"},
 		{v + "acknowledge?", "", "Read these events", "are acknowledged", "news --seen"},
-		{v + "accept-loss?loss=a&", "sure=yes", "", "is ended", "loss accept 51c0 --only a1"},
-		{v + "accept-loss?loss=b&", "sure=yes&always=yes", "", "is ended", "loss accept --bucket photos --only b1 --always"},
+		{v + "accept-loss?loss=a&", "why=intended", "", "is ended", "loss accept 51c0 --only a1"},
+		{v + "accept-loss?loss=a&id=a1&", "why=restored", "", "is ended", "loss accept 51c0 --only a1 --restored"},
+		{v + "accept-loss?loss=b&", "why=always", "", "is ended", "loss accept --bucket photos --only b1 --always"},
 	} {
 		page := c.page + "run=1"
 		form, _ := url.ParseQuery(c.form)

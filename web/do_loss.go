@@ -66,8 +66,11 @@ func lossForm(o *order) form {
 		if !ok {
 			return obstacle(say("sudden_none"))
 		}
-		sure := input{Kind: inputCheck, Name: "sure", Label: say("sudden_sure"), About: lossText(l)}
-		return form{Fields: []input{sure, ask(inputCheck, "always", "sudden_always").optional()}}
+		why := input{Kind: inputOne, Name: "why", Label: say("sudden_why"), About: lossText(l)}
+		for _, answer := range []string{"restored", "intended", "always"} {
+			why.Options = append(why.Options, option{Value: answer, Label: say("sudden_" + answer), About: say("sudden_" + answer + "_about")})
+		}
+		return form{Fields: []input{why}}
 	})
 }
 
@@ -84,15 +87,15 @@ func acceptLoss(_ context.Context, o *order) (report, error) {
 		args = append(args[:2], lossalarm.BucketFlag(l.Bucket)...)
 	}
 	args = append(args, "--only", l.ID)
-	if o.get("always") != "" {
-		args = append(args, "--always")
+	if why := o.get("why"); why != "intended" { // the form has checked it
+		args = append(args, "--"+why)
 	}
 	heard, err := o.run(args...)
 	if err != nil {
 		return o.failed(heard, err)
 	}
 	points := []phrase{lossText(l)}
-	if l.Change.Routine() > 0 && o.get("always") == "" {
+	if l.Change.Routine() > 0 && o.get("why") == "intended" {
 		points = append(points, say("sudden_taught"))
 	}
 	return report{concern: concern{Tone: sound, Text: say("sudden_done"), Next: say("sudden_done_next")}, Points: points}, nil

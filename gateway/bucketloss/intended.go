@@ -25,6 +25,8 @@ type Decision struct {
 	Accept bool   // what was lost until now was intended
 	Always bool   // so is every later loss. A Decision with neither takes that back, and all that was taught
 	Only   string `json:",omitempty"` // the ID of the one loss that is accepted
+	// Restored says that the accepted losses were not intended, and their data is back. They teach nothing.
+	Restored bool `json:",omitempty"`
 }
 
 func (d Decision) means(name string) bool { return d.Accept && (d.Bucket == "" || name == d.Bucket) }
@@ -33,6 +35,11 @@ func (d Decision) names(id string) bool { return d.Only == "" || d.Only == id }
 
 // record enters the decision in a book, and returns what it has ended. It ends no loss that is not among those shown.
 func (d Decision) record(book *loss.Book, shown []loss.InBucket) (ended loss.Book, err error) {
+	for i, l := range book.Losses {
+		if d.Restored && d.means(l.Bucket) && d.names(l.ID()) {
+			book.Losses[i].Change.Teaches = 0
+		}
+	}
 	ended.Losses = book.Accept(func(l loss.InBucket) bool {
 		wasShown := slices.ContainsFunc(shown, func(s loss.InBucket) bool { return s.Key() == l.Key() })
 		return d.means(l.Bucket) && wasShown && d.names(l.ID())

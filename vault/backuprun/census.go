@@ -46,6 +46,9 @@ type census struct {
 
 	awaited []awaited
 	back    []snapshot.Loss // the open losses whose files this backup has
+
+	replaced []awaited       // the open losses of the sources whose place this one has taken
+	regained []snapshot.Loss // as in the last snapshot
 }
 
 // censusSession is what the census uses of a Session.
@@ -77,6 +80,7 @@ func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *path
 			n.Warn("cannot compare this backup with the last snapshot, so a sudden loss may go unnoticed: %v", err)
 		}
 		n.awaitReturns(ctx)
+		n.awaitReplaced(ctx, notes)
 	}
 	if n.newSettings {
 		n.noteInherited()
@@ -90,7 +94,7 @@ func beginCensus(ctx context.Context, s censusSession, sub *subject, paths *path
 // beginLooks works on copies, so that a part whose look is not kept stays as it was.
 func (n *census) beginLooks(now time.Time) {
 	n.looks, n.looked = nil, now
-	for _, a := range n.awaited {
+	for _, a := range slices.Concat(n.awaited, n.replaced) {
 		a.missing.Reset()
 	}
 	for _, p := range n.note.Parts {
@@ -108,7 +112,7 @@ func (n *census) applyAcceptance() {
 		if !n.accepted.Names(l) {
 			continue
 		}
-		if !here.Names(l) && !n.catalog().WasRestored(l) { // DecideLosses has taught the others
+		if !here.Names(l) && !n.accepted.SaysRestored(l) && !n.catalog().WasRestored(l) { // DecideLosses has taught the others
 			n.note.teach(l)
 		}
 		for _, path := range catalog.Texts(n.note.Emptied) {
@@ -164,6 +168,7 @@ func (n *census) add(path string, node *snapshot.Node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.looks[i].See(it)
+	n.seeReplaced(it)
 	if n.looks[i].Seeks() {
 		n.looks[i].Meet(handover.Fingerprint(path, node.Size))
 	}
@@ -201,12 +206,12 @@ func (n *census) judge(snap *snapshot.Snapshot) {
 	snap.Losses, n.note.Losses, n.note.Emptied, n.note.Always = open, open, snap.Emptied, n.accepted.Always
 	snap.Returned = n.returned()
 	n.note.Returned = snap.Returned
+	n.judgeReplaced(snap)
 }
 
 // placeOf orders losses by age. That of an emptied path is found again by each backup, and keeps its place.
 func (n *census) placeOf(l snapshot.Loss) int {
-	isSame := func(old snapshot.Loss) bool { return old.Before == l.Before && string(old.Path) == string(l.Path) }
-	if i := slices.IndexFunc(n.note.Losses, isSame); i >= 0 {
+	if i := slices.IndexFunc(n.note.Losses, l.IsAt); i >= 0 {
 		return i
 	}
 	return len(n.note.Losses)

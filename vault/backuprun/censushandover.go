@@ -112,10 +112,8 @@ func (n *census) takeSize(b handover.Backup, parts []int) {
 	}
 }
 
-// walkAsNow is snapshot.Walk for an earlier snapshot. If that comes from another machine or vault, a folder that has
-// come back in another place is shown under its new path.
-func (n *census) walkAsNow(ctx context.Context, trees openTrees, snap catalog.Snapshot, visit func(path string, node *snapshot.Node) error) error {
-	moved := n.movedFolders(snap)
+// walkMoved is snapshot.Walk for an earlier snapshot. It shows the movedFolders under their new paths.
+func walkMoved(ctx context.Context, trees openTrees, snap catalog.Snapshot, moved map[string]string, visit func(path string, node *snapshot.Node) error) error {
 	return snapshot.Walk(ctx, trees, snap.Info.Root, "/", func(path string, node *snapshot.Node) error {
 		for from, to := range moved {
 			if rest, isInside := strings.CutPrefix(path+"/", from); isInside {
@@ -131,7 +129,7 @@ func (n *census) walkAsNow(ctx context.Context, trees openTrees, snap catalog.Sn
 	})
 }
 
-// movedFolders returns the new places by the former ones, as folderOf spells them.
+// movedFolders returns the new places by the former ones, as folderOf spells them. Only a snapshot of another machine or vault has any.
 func (n *census) movedFolders(snap catalog.Snapshot) map[string]string {
 	isCopy := snap.Info.Carried != nil && snap.Info.Carried.Height == 0
 	if snap.Link.Entry.Lane == n.Device() && !isCopy {

@@ -28,6 +28,9 @@ func (n *census) readLast(ctx context.Context, hasNotes bool) error {
 	if last.Closed == nil {
 		n.note.Losses, n.note.Returned, n.note.Emptied = last.Info.Losses, last.Info.Returned, last.Info.Emptied
 	}
+	if n.isOwn(last) {
+		n.regained = slices.Clone(last.Info.Regained)
+	}
 	accepted, err := n.catalog().Acceptance(ctx, n.Device(), n.source())
 	if err != nil {
 		return err
@@ -71,7 +74,7 @@ func (n *census) staleParts() map[string][]int {
 		switch emptied, _ := n.note.emptiedLoss(*p); {
 		case n.thin[i]:
 			stale[p.Before] = append(stale[p.Before], i)
-		case p.Tracker.Time == 0 || !n.ownSnapshot(p.Before).Link.CID.Defined():
+		case p.Tracker.Time == 0 || p.Tracker.IsCrowded() || !n.ownSnapshot(p.Before).Link.CID.Defined():
 			stale[emptied.Before] = append(stale[emptied.Before], i)
 		default:
 			continue
@@ -197,7 +200,7 @@ func (n *census) countIn(ctx context.Context, last catalog.Snapshot) error {
 		return err
 	}
 	defer trees.Close()
-	return n.walkAsNow(ctx, trees, last, func(path string, node *snapshot.Node) error {
+	return walkMoved(ctx, trees, last, n.movedFolders(last), func(path string, node *snapshot.Node) error {
 		switch {
 		case node.Type == snapshot.File && n.stays(path):
 			n.sums.read(ctx, trees, node)

@@ -3,7 +3,9 @@ package backuprun
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"holdfast/internal/ident"
 	"holdfast/snapshot"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/catalog"
@@ -18,34 +20,38 @@ type awaited struct {
 	missing *loss.Missing
 }
 
-// awaitReturns lists the files of the open losses. A loss whose snapshots cannot be read stays open.
-// So does one whose earlier snapshot was rewritten: that may lack the lost files, and all that it has would seem to be back.
+// awaitReturns lists the files of the open losses.
 func (n *census) awaitReturns(ctx context.Context) {
 	if n.note.Stream { // the census knows only its size
 		return
 	}
 	for _, l := range n.accepted.Open(n.note.Losses) {
 		part := slices.IndexFunc(n.note.Parts, func(p censusPart) bool { return string(p.Path) == string(l.Path) })
-		before, err := n.catalog().VersionOf(ctx, n.Device(), n.source(), l.Before)
-		isWhole := err == nil && before.Open && before.Rewrites() == 0
-		if part < 0 || !isWhole {
-			continue
-		}
-		after := func(see func(loss.Item)) error {
-			first, err := n.catalog().FirstWithLoss(ctx, n.Device(), n.source(), l)
-			if err != nil {
-				return err
-			}
-			return n.listing(ctx, first, part)(see)
-		}
-		if missing, err := loss.FindMissing(l.Change, loss.Policy{}, n.listing(ctx, before, part), after); err == nil {
-			n.awaited = append(n.awaited, awaited{l, part, missing})
+		if before, err := n.catalog().VersionOf(ctx, n.Device(), n.source(), l.Before); err == nil && part >= 0 {
+			n.awaited = append(n.awaited, awaited{l, part, n.missingOf(ctx, l, before, n.Device(), n.source())})
 		}
 	}
 }
 
-// listing shows the files that one part has in a snapshot.
-func (n *census) listing(ctx context.Context, snap catalog.Snapshot, part int) loss.Listing {
+// missingOf lists the files of a source's loss. They are never back if its snapshots cannot be read, or if the earlier
+// one was rewritten: that may lack the lost files, and all that it has would seem to be back.
+func (n *census) missingOf(ctx context.Context, l snapshot.Loss, before catalog.Snapshot, lane ident.PublicKey, source [16]byte) *loss.Missing {
+	if !before.Open || before.Rewrites() > 0 {
+		return &loss.Missing{}
+	}
+	after := func(see func(loss.Item)) error {
+		first, err := n.catalog().FirstWithLoss(ctx, lane, source, l)
+		if err != nil {
+			return err
+		}
+		return n.listing(ctx, first, l)(see)
+	}
+	missing, _ := loss.FindMissing(l.Change, loss.Policy{}, n.listing(ctx, before, l), after) // it is empty after an error
+	return missing
+}
+
+// listing shows the files that a snapshot has in the path of a loss.
+func (n *census) listing(ctx context.Context, snap catalog.Snapshot, l snapshot.Loss) loss.Listing {
 	return func(see func(loss.Item)) error {
 		ctx, cancel := n.limitWalk(ctx, snap)
 		defer cancel()
@@ -54,10 +60,17 @@ func (n *census) listing(ctx context.Context, snap catalog.Snapshot, part int) l
 			return err
 		}
 		defer trees.Close()
-		return n.walkAsNow(ctx, trees, snap, func(path string, node *snapshot.Node) error {
-			if node.Type == snapshot.File && n.partOf(path) == part {
+		within := folderOf(l.Path)
+		part := slices.Index(n.within, within)
+		moved := n.movedFolders(snap)
+		if part < 0 { // the loss is another source's, and names the former place
+			moved = nil
+		}
+		return walkMoved(ctx, trees, snap, moved, func(path string, node *snapshot.Node) error {
+			isOfInnerPart := part >= 0 && n.partOf(path) != part
+			if node.Type == snapshot.File && strings.HasPrefix(path+"/", within) && !isOfInnerPart {
 				n.sums.read(ctx, trees, node)
-				see(n.itemOf(part, path, node))
+				see(loss.Item{Name: strings.TrimPrefix(path, within), Content: n.sums.of(node), Size: node.Size})
 			}
 			return nil
 		})
@@ -92,8 +105,5 @@ func (n *census) returned() []snapshot.Loss {
 		l.Back, l.Change.Teaches = now, 0
 		all = append(all, l)
 	}
-	if len(all) == 0 {
-		return nil
-	}
-	return all[max(0, len(all)-snapshot.MaxLosses):]
+	return snapshot.LastLosses(all)
 }

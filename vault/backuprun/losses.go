@@ -54,6 +54,8 @@ type LossDecision struct {
 	Accept  bool // those that are open were intended
 	Always  bool // so is every later one. A decision with neither takes that back, and all that was taught
 	Program string
+	// Restored says that the accepted losses were not intended, and their data is back. They teach nothing.
+	Restored bool
 	// Only is the ID of the one loss that is accepted. Always then applies to its path alone.
 	Only string
 }
@@ -78,7 +80,10 @@ func AnswerLosses(ctx context.Context, opened *vault.Session, of history.Link, d
 	}
 	a := catalog.Acceptance{Always: d.Always && d.Only == ""}
 	for _, l := range d.choose(open, of) {
-		if s.Catalog.WasRestored(l) {
+		if d.Restored {
+			a.AddRestored(l)
+		}
+		if d.Restored || s.Catalog.WasRestored(l) {
 			l.Change.Teaches = 0
 		}
 		a.Add(l, d.Always && d.Only != "")

@@ -19,6 +19,7 @@ import (
 const (
 	lossesOf = "losses:" // then the source
 	always   = "always"
+	restored = "restored:" // then snapshot.Loss.Before
 )
 
 // Acceptance says which losses of a source were intended.
@@ -47,6 +48,16 @@ func (a *Acceptance) Add(l snapshot.Loss, later bool) {
 	if a.Before = append(a.Before, inPath(l.Before, l)); later {
 		a.Before = append(a.Before, inPath(always, l))
 	}
+}
+
+// AddRestored says of an accepted loss that it was not intended.
+func (a *Acceptance) AddRestored(l snapshot.Loss) {
+	a.Before = append(a.Before, inPath(restored+l.Before, l))
+}
+
+// SaysRestored reports whether AddRestored was called for a loss.
+func (a Acceptance) SaysRestored(l snapshot.Loss) bool {
+	return slices.Contains(a.Before, inPath(restored+l.Before, l))
 }
 
 // Lasting returns the tags that accept all later losses of a path.

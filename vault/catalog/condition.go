@@ -10,7 +10,7 @@ import (
 
 // This file holds the rule of what is known against a snapshot.
 //
-// SPEC: A snapshot has a flaw at a path if it follows an open loss there, or has a torn database or a missing disk in or around that path.
+// SPEC: A snapshot has a flaw at a path if it follows a loss there, or has a torn database or a missing disk in or around that path.
 
 // FlawKind names a kind of flaw, also in JSON.
 type FlawKind string

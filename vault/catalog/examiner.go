@@ -12,7 +12,7 @@ import (
 // Examiner adds to Snapshot.Flaws what only the vault knows: which losses are open, which files they have touched, and which
 // snapshot is sound. It is for one goroutine and one Sync. Each function may be nil.
 type Examiner struct {
-	// Losses returns the sudden losses that a snapshot follows, in any source of its machine, and that were not accepted.
+	// Losses returns the sudden losses that a snapshot follows, in any source of its machine.
 	Losses func(context.Context, Snapshot) []Loss
 	Read   func(context.Context, Snapshot) (Data, error)
 	// List returns the snapshots that may be named in place of a flawed one, oldest first.
@@ -30,7 +30,10 @@ func (cat *Catalog) Examiner() Examiner {
 func (e Examiner) Marked(ctx context.Context, snap Snapshot) Snapshot {
 	snap.losses = nil
 	if e.Losses != nil && snap.Open && snap.Bucket == "" {
-		snap.losses = e.Losses(ctx, snap)
+		all := e.Losses(ctx, snap)
+		for _, ended := range []bool{false, true} { // an open loss is graver
+			snap.losses = append(snap.losses, slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return l.Ended != ended })...)
+		}
 	}
 	return snap
 }
@@ -54,6 +57,13 @@ func (e Examiner) Flaws(ctx context.Context, snap Snapshot, path string, o resto
 		}
 	}
 	return flaws
+}
+
+// OpenFlaws is Flaws without a loss that has ended. Only these hold anything back.
+//
+// SPEC: Once the loss has ended, that flaw changes no exit code.
+func (e Examiner) OpenFlaws(ctx context.Context, snap Snapshot, path string, o restorer.Options) []Flaw {
+	return slices.DeleteFunc(e.Flaws(ctx, snap, path, o), func(f Flaw) bool { return f.Loss.Ended })
 }
 
 func (e Examiner) touches(ctx context.Context, f Flaw, o restorer.Options) bool {

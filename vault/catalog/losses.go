@@ -15,7 +15,7 @@ import (
 // This file holds the rule of which sudden losses of backups are open. Each backup repeats those of its source, so only
 // the newest is opened.
 
-// Loss is an open loss of a source.
+// Loss is a loss of a source.
 type Loss struct {
 	snapshot.Loss
 	Newest Snapshot // of the source
@@ -24,6 +24,8 @@ type Loss struct {
 	Kept bool // keep policies leave Last out
 	// Elsewhere is the snapshot of another source that lists the loss, if Newest does not. See Examiner.Losses.
 	Elsewhere *Snapshot
+	// Ended says that the loss only marks Newest, which was made while it was open. Only Examiner.Losses returns such losses.
+	Ended bool
 }
 
 // Foreign returns the entries that have this device's key, but were made elsewhere and are not accepted.
@@ -43,6 +45,9 @@ func (cat *Catalog) Foreign() (map[ident.CID]bool, error) {
 // A device that may not read finds none.
 func (cat *Catalog) Losses(ctx context.Context) ([]Loss, error) {
 	all, err := cat.listLosses(ctx, func(s snapshot.Snapshot) []snapshot.Loss { return s.Losses })
+	if err == nil {
+		all, err = cat.withoutRegained(ctx, all)
+	}
 	// A policy has a rule of its own for the last snapshot with a path that is empty now, and leaves all of a revoked device.
 	staysAnyway := func(l Loss) bool { return l.Emptied || cat.isRevoked(l.Last) }
 	ranked := slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return !l.Last.Open || staysAnyway(l) })

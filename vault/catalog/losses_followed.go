@@ -5,9 +5,10 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/snapshot"
 )
 
-// This file holds which open losses a snapshot follows. A machine begins another source when its paths change, or when
+// This file holds which losses a snapshot follows. A machine begins another source when its paths change, or when
 // it replaces a lost one. The snapshots of that source lack the lost files too, and do not list the loss.
 //
 // SPEC: A snapshot follows the losses that it lists, and those of the last earlier snapshot of each other source of its machine.
@@ -23,6 +24,7 @@ type knownLosses struct {
 	hasAll   bool
 	accepted map[sourceRef]Acceptance
 	last     map[lossRef]Snapshot
+	foreign  map[ident.CID]bool
 }
 
 // sourceRef names a source of one device.
@@ -65,40 +67,59 @@ func (k *knownLosses) list(ctx context.Context) []Snapshot {
 	return k.all
 }
 
-// listedBy returns the losses that a snapshot lists, and that were not accepted, oldest first. In doubt a loss is open.
-// Their Newest is that snapshot.
-func (k *knownLosses) listedBy(ctx context.Context, snap Snapshot) (open []Loss) {
-	if len(snap.Info.Losses) == 0 {
+// listedBy returns the losses that a snapshot lists. In doubt a loss is open.
+func (k *knownLosses) listedBy(ctx context.Context, snap Snapshot) []Loss {
+	if len(snap.Info.Losses)+len(snap.Info.PastLosses) == 0 {
 		return nil
 	}
 	if k.accepted == nil {
 		k.accepted = map[sourceRef]Acceptance{}
 		k.last = map[lossRef]Snapshot{}
+		k.foreign, _ = k.cat.Foreign() // Losses has failed too then
 	}
 	source := snap.sourceRef()
 	if _, isKnown := k.accepted[source]; !isKnown {
 		k.accepted[source], _ = k.cat.Acceptance(ctx, source.lane, source.id)
 	}
-	for _, l := range k.accepted[source].Open(snap.Info.Losses) {
-		ref := lossRef{source, l.Before}
-		if _, isKnown := k.last[ref]; !isKnown {
-			k.last[ref], _ = k.cat.VersionOf(ctx, source.lane, source.id, l.Before) // a move or a rewrite may have given it another ID
-		}
-		open = append(open, Loss{Loss: l, Newest: snap, Last: k.last[ref]})
+	isOpen := func(l snapshot.Loss) bool {
+		mayWait := k.openErr != nil || k.foreign[snap.Link.CID] || slices.ContainsFunc(k.open, func(open Loss) bool { return open.IsAt(l) })
+		return mayWait && !k.accepted[source].Covers(l)
 	}
-	return open
+	return snap.ListedLosses(isOpen, func(before string) Snapshot {
+		ref := lossRef{source, before}
+		if _, isKnown := k.last[ref]; !isKnown {
+			k.last[ref], _ = k.cat.VersionOf(ctx, source.lane, source.id, before) // a move or a rewrite may have given it another ID
+		}
+		return k.last[ref]
+	})
 }
 
-// LossesAmong is Examiner.Losses for a vault's snapshots, which come oldest first. Listed returns the open losses that one lists.
-func (s Snapshot) LossesAmong(all []Snapshot, listed func(Snapshot) []Loss) []Loss {
-	open := listed(s)
-	for _, earlier := range s.forerunners(all) {
-		for _, l := range listed(earlier) {
-			l.Newest, l.Elsewhere = s, &earlier
-			open = append(open, l)
+// ListedLosses returns the losses during which a snapshot was made. Find returns the snapshot that a Loss.Before names.
+//
+// SPEC: A snapshot that was made during a loss keeps that flaw, however the loss ends.
+func (s Snapshot) ListedLosses(isOpen func(snapshot.Loss) bool, find func(before string) Snapshot) (all []Loss) {
+	for i, l := range slices.Concat(s.Info.Losses, s.Info.PastLosses) {
+		if !slices.ContainsFunc(all, func(other Loss) bool { return other.Is(l) }) { // a move lists an open one twice
+			all = append(all, Loss{Loss: l, Newest: s, Last: find(l.Before), Ended: i >= len(s.Info.Losses) || !isOpen(l)})
 		}
 	}
-	return open
+	return all
+}
+
+// LossesAmong is Examiner.Losses for a vault's snapshots, which come oldest first. Listed returns the ListedLosses of one.
+func (s Snapshot) LossesAmong(all []Snapshot, listed func(Snapshot) []Loss) []Loss {
+	followed := listed(s)
+	for _, earlier := range s.forerunners(all) {
+		for _, l := range listed(earlier) {
+			if l.Ended || s.hasRegained(l.Loss, earlier) {
+				continue
+			}
+			l.Newest, l.Elsewhere = s, &earlier
+			followed = slices.DeleteFunc(followed, func(past Loss) bool { return past.Ended && past.Before == l.Before })
+			followed = append(followed, l)
+		}
+	}
+	return followed
 }
 
 // forerunners returns the last snapshot before this one of each other source of its machine, newest first. A host of

@@ -96,6 +96,7 @@ func (s Snapshot) CarriedAs(why snapshot.Reason) snapshot.Snapshot {
 	case snapshot.Rewritten:
 		c.Rewrites++
 	case snapshot.Copied:
+		s.Info.PastLosses = snapshot.LastLosses(slices.Concat(s.Info.PastLosses, s.Info.Losses))
 		s.Info.Losses, s.Info.Returned = nil, nil               // their acceptances stay behind
 		if c.Height = 0; s.own && c.Lane == s.Link.Entry.Lane { // this machine has another key in the other vault
 			c.Lane = ident.PublicKey{}

@@ -38,7 +38,7 @@ func (r *Run) checkFlaws(ctx context.Context, snap catalog.Snapshot, path, targe
 	if checkDelete(snap, *o) != nil { // the restore is refused, also with the snapshot's ID
 		return
 	}
-	for _, f := range r.src.Examiner().Flaws(ctx, snap, path, *o) {
+	for _, f := range r.src.Examiner().OpenFlaws(ctx, snap, path, *o) {
 		if f.Kind != catalog.AfterLoss {
 			r.holdBack(snap, f, path, target)
 			continue
@@ -59,7 +59,8 @@ func spareExisting(o *restorer.Options) {
 // MayFollowLoss reports whether a snapshot that was not named has an open loss in its paths. It reads no tree.
 func (s Source) MayFollowLoss(ctx context.Context, hosts catalog.AllHosts) bool {
 	return slices.ContainsFunc(hosts.Snapshots(), func(snap catalog.Snapshot) bool {
-		return !hosts.IsNamed(snap) && slices.Contains(s.Examiner().Marked(ctx, snap).FlawKinds("/"), catalog.AfterLoss)
+		isOpenLoss := func(f catalog.Flaw) bool { return f.Kind == catalog.AfterLoss && !f.Loss.Ended }
+		return !hosts.IsNamed(snap) && slices.ContainsFunc(s.Examiner().Marked(ctx, snap).Flaws("/", restorer.Options{}), isOpenLoss)
 	})
 }
 

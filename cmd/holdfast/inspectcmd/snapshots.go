@@ -19,7 +19,7 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 		Long: "Lists the snapshots, oldest first. \"partial\" marks a backup's checkpoint, which holds the\n" +
 			"files finished up to that point. \"closed\" marks a snapshot that this machine cannot open, with\n" +
 			"the reason. A closed snapshot does not affect the others, and holdfast forget can delete it.\n" +
-			"\"after-loss\", \"emptied\" and \"torn\" mark an open sudden loss, a missing disk, and a database that may be torn.",
+			"\"after-loss\", \"emptied\" and \"torn\" mark a sudden loss, a missing disk, and a database that may be torn.",
 		Example: "  holdfast snapshots\n  holdfast snapshots --host web-01 --tag nightly",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := list.read(); err != nil {

@@ -36,7 +36,7 @@ func (v opened) refuseFlawed(ctx context.Context, ref, path string) error {
 	if ref != catalog.Latest {
 		return nil
 	}
-	flaws := v.examiner.Flaws(ctx, v.Snapshot, path, restorer.Options{})
+	flaws := v.examiner.OpenFlaws(ctx, v.Snapshot, path, restorer.Options{})
 	if len(flaws) == 0 {
 		return nil
 	}

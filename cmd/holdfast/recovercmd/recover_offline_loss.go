@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"holdfast/recovery/offline"
+	"holdfast/snapshot"
 	"holdfast/vault/catalog"
 )
 
@@ -31,23 +32,27 @@ func (d *deadDisks) Examiner() catalog.Examiner {
 	}
 }
 
-// lossesBefore returns the losses that a snapshot lists, and that were not accepted.
-func (d *deadDisks) lossesBefore(snap catalog.Snapshot) (open []catalog.Loss) {
-	if len(snap.Info.Losses) == 0 {
+// lossesBefore returns the losses that a snapshot lists. One has ended if it was accepted, or if a later backup says that its files are back.
+func (d *deadDisks) lossesBefore(snap catalog.Snapshot) []catalog.Loss {
+	if len(snap.Info.Losses)+len(snap.Info.PastLosses) == 0 {
 		return nil
 	}
 	listed := d.Listed()
-	for _, l := range d.acceptance(snap).Open(snap.Info.Losses) {
-		one := catalog.Loss{Loss: l, Newest: snap}
-		isBefore := func(s offline.Snapshot) bool {
-			return s.Open && slices.Contains([]string{s.ID(), s.Original(), s.Info.CarriedFrom()}, l.Before)
+	isOpen := func(l snapshot.Loss) bool {
+		hasItBack := func(s offline.Snapshot) bool {
+			isOfDevice := s.Link.Entry.Lane == snap.Link.Entry.Lane && !s.Revoked && !s.Abandoned
+			return isOfDevice && slices.ContainsFunc(slices.Concat(s.Info.Returned, s.Info.Regained), l.IsAt)
 		}
-		if i := slices.IndexFunc(listed, isBefore); i >= 0 {
-			one.Last = listed[i].Snapshot
-		}
-		open = append(open, one)
+		return !d.acceptance(snap).Covers(l) && !slices.ContainsFunc(listed, hasItBack)
 	}
-	return open
+	return snap.ListedLosses(isOpen, func(before string) catalog.Snapshot {
+		for _, s := range listed {
+			if s.Open && slices.Contains([]string{s.ID(), s.Original(), s.Info.CarriedFrom()}, before) {
+				return s.Snapshot
+			}
+		}
+		return catalog.Snapshot{}
+	})
 }
 
 // using applies --use-snapshot.

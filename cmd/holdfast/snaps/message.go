@@ -67,6 +67,7 @@ type Opened struct {
 type Flaw struct {
 	Kind catalog.FlawKind `json:"kind"` // loss, missing_disk or torn_database
 	cli.Path
+	Ended bool `json:"ended,omitempty"` // the loss has ended, so it changes no exit code
 }
 
 // Carried says where a copied, imported, rewritten or compacted snapshot comes from.
@@ -138,7 +139,7 @@ func opened(s catalog.Snapshot) *Opened {
 	o.Paths, o.PathsBase64 = cli.PathsOf(info.Paths)
 	o.Emptied, o.EmptiedBase64 = cli.PathsOf(info.Emptied)
 	for _, f := range s.Flaws("/", restorer.Options{}) {
-		o.Flaws = append(o.Flaws, Flaw{f.Kind, cli.PathOf(cmp.Or(f.Path, "/"))})
+		o.Flaws = append(o.Flaws, Flaw{f.Kind, cli.PathOf(cmp.Or(f.Path, "/")), f.Loss.Ended})
 	}
 	if info.Omitted != nil {
 		o.Excludes, o.ExcludesBase64 = cli.PathsOf(info.Omitted.Exclude)

@@ -31,7 +31,7 @@ import (
 
 // decision is one run of loss accept or loss watch.
 type decision struct {
-	accept, always            bool
+	accept, always, restored  bool
 	bucket, only              string
 	pins, allBuckets, foreign bool
 }
@@ -58,6 +58,7 @@ func lossAcceptCommand(a *cli.App) *cobra.Command {
 		Example: "  holdfast loss accept 9e07c1aa\n  holdfast loss accept --bucket scratch --always",
 	})
 	c.Flags().BoolVar(&d.always, "always", false, "also accept every later loss of this source or bucket, or of the pins")
+	c.Flags().BoolVar(&d.restored, "restored", false, "the loss was not intended and you have your data back, so the same loss raises the alarm again")
 	c.Flags().StringVar(&d.only, "only", "", "accept only the loss with this `id`, which its alarm gives; --always then means only its path")
 	c.Flags().BoolVar(&d.allBuckets, "all-buckets", false, "accept the open losses of all buckets and of the pins")
 	c.Flags().BoolVar(&d.foreign, "foreign", false, "accept all snapshots that have this machine's key but were made elsewhere")
@@ -105,6 +106,8 @@ func (d *decision) check(args []string) error {
 		return exit.WithRemedy(errors.New("name one snapshot, one bucket or the pins"), exit.Usage, remedy.Stepf("%v shows the command for each loss", remedy.Command{"loss", "list"}))
 	case d.only != "" && d.foreign:
 		return exit.Usagef("--only names a loss; to accept one snapshot, name it in place of --foreign")
+	case d.restored && d.always:
+		return exit.Usagef("--restored keeps the alarm on, and --always turns it off; give only one of them")
 	case d.always && (d.allBuckets || d.foreign):
 		return exit.Usagef("--always needs one source, one bucket or the pins")
 	case namesBucket && !bucket.ValidName(d.bucket) && !bucket.Internal(d.bucket):
@@ -128,7 +131,7 @@ func (d *decision) aboutBucket(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
-	decision := bucketloss.Decision{Bucket: d.bucket, Accept: d.accept, Always: d.always, Only: d.only}
+	decision := bucketloss.Decision{Bucket: d.bucket, Accept: d.accept, Always: d.always, Only: d.only, Restored: d.restored}
 	file, _ := c.Home.TrusteeFiles(c.Name)
 	own, trustee, err := bucketloss.DecideAsTrustee(ctx, file, decision)
 	var ended answered
@@ -172,7 +175,7 @@ func (d *decision) aboutSnapshot(ctx context.Context, a *cli.App, ref string) er
 	if err != nil {
 		return err
 	}
-	losses, err := backuprun.AnswerLosses(ctx, s, snap.Link, backuprun.LossDecision{Accept: d.accept, Always: d.always, Only: d.only, Program: "holdfast " + cli.Version()})
+	losses, err := backuprun.AnswerLosses(ctx, s, snap.Link, backuprun.LossDecision{Accept: d.accept, Always: d.always, Only: d.only, Restored: d.restored, Program: "holdfast " + cli.Version()})
 	if err != nil {
 		return err
 	}
