@@ -120,16 +120,23 @@ func writeReviewed(o *order) (flags []string, _ error) {
 	return []string{"--take-over", "--resume=" + file}, atomicfile.WriteFile(file, []byte(text), 0o600)
 }
 
-// leftBehind names each path of the earlier backups that is in none of the folders, neither in its old place nor as a recovered copy.
+// leftBehind names each path of the earlier backups that lies in none of the folders, with the folder that takes its place.
 func leftBehind(f overview.Facts, folders []string) (points []phrase) {
+	var old []string
+	for _, src := range f.Sources {
+		old = resume.Union(old, src.AllPaths)
+	}
 	for _, src := range f.Sources {
 		for _, path := range src.AllPaths {
 			holds := func(folder string) bool {
 				inside, err := filepath.Rel(folder, path)
-				isInside := err == nil && filepath.IsLocal(inside)
-				return isInside || filepath.Base(folder) == filepath.Base(path) || resume.FolderIn(folder, path) != ""
+				return err == nil && filepath.IsLocal(inside)
 			}
-			if !slices.ContainsFunc(folders, holds) {
+			switch heir := resume.NewPlace(path, old, folders); {
+			case slices.ContainsFunc(folders, holds):
+			case heir != "":
+				points = append(points, say("resume_moved", "folder", heir, "path", path, "host", src.Host))
+			default:
 				points = append(points, say("resume_left_out", "path", path, "host", src.Host))
 			}
 		}

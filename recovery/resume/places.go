@@ -33,7 +33,7 @@ func (l *Lost) MoveTo(typed []string) {
 	}
 	jobs := slices.Clone(l.Jobs)
 	for _, from := range old {
-		to := newPlace(from, old, typed)
+		to := NewPlace(from, old, typed)
 		if to == "" {
 			continue
 		}
@@ -54,10 +54,10 @@ func (l *Lost) MoveTo(typed []string) {
 	}
 }
 
-// newPlace returns the typed folder that has taken the place of an old path; empty if there is none.
+// NewPlace returns the typed folder that has taken the place of an old path; empty if there is none.
 //
 // SPEC: A job follows a typed folder of the same name, or one that holds its folder, or else the only new one if its own is the only one that is gone.
-func newPlace(from string, old, typed []string) string {
+func NewPlace(from string, old, typed []string) string {
 	isPlaced := func(path string, among []string) bool {
 		return len(namesakes(path, among)) > 0 || slices.ContainsFunc(among, func(other string) bool { return overlap(path, other) })
 	}
@@ -68,7 +68,7 @@ func newPlace(from string, old, typed []string) string {
 		return ""
 	}
 	fresh := slices.DeleteFunc(slices.Clone(typed), func(to string) bool { return len(namesakes(to, old)) > 0 })
-	if i := slices.IndexFunc(fresh, func(to string) bool { return FolderIn(to, from) != "" }); i >= 0 {
+	if i := slices.IndexFunc(fresh, func(to string) bool { return folderIn(to, from) != "" }); i >= 0 {
 		return fresh[i]
 	}
 	fresh = slices.DeleteFunc(fresh, func(to string) bool { return isPlaced(to, old) })
@@ -79,8 +79,8 @@ func newPlace(from string, old, typed []string) string {
 	return ""
 }
 
-// FolderIn returns where a recovery into a folder has put an old path, also if the owner has moved it up since; empty if nowhere.
-func FolderIn(folder, old string) string {
+// folderIn returns where a recovery into a folder has put an old path, also if the owner has moved it up since; empty if nowhere.
+func folderIn(folder, old string) string {
 	for rest := snapshot.PathIn(old); rest != ""; _, rest, _ = strings.Cut(rest, "/") {
 		if at := filepath.Join(folder, rest); filepath.IsLocal(strings.TrimPrefix(rest, "/")) && exists(at) {
 			return at
@@ -113,7 +113,7 @@ func unique(list []string) (out []string) {
 // withMovedPatterns lets the exclusions below an old path follow it into a folder.
 func withMovedPatterns(keys settings.Keys, from, to string) settings.Keys {
 	if filepath.Base(from) != filepath.Base(to) {
-		to = cmp.Or(FolderIn(to, from), to)
+		to = cmp.Or(folderIn(to, from), to)
 	}
 	for _, key := range []string{"exclude", "iexclude"} {
 		keys = keys.With(key, moved(keys.Values(key), from, to)...)
