@@ -3,6 +3,7 @@ package resume
 import (
 	"cmp"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,7 +12,7 @@ import (
 	"holdfast/snapshot"
 )
 
-// This file compares a lost machine's paths with those that the owner has typed. It asks whether names exist, and opens nothing.
+// This file compares a lost machine's paths with those that the owner has typed. It lists only typed folders, and asks whether names exist.
 
 // BackedUp reports whether a machine has backed up something with the name of one of some paths.
 func BackedUp(m settings.Machine, paths []string) bool {
@@ -79,12 +80,20 @@ func NewPlace(from string, old, typed []string) string {
 	return ""
 }
 
-// folderIn returns where a recovery into a folder has put an old path, also if the owner has moved it up since; empty if nowhere.
+// folderIn returns where a recovery into a folder has put an old path; empty if nowhere. The owner may have moved it up since.
 func folderIn(folder, old string) string {
-	for rest := snapshot.PathIn(old); rest != ""; _, rest, _ = strings.Cut(rest, "/") {
-		if at := filepath.Join(folder, rest); filepath.IsLocal(strings.TrimPrefix(rest, "/")) && exists(at) {
-			return at
-		}
+	rest := strings.TrimPrefix(path.Clean(snapshot.PathIn(old)), "/")
+	places := []string{filepath.Join(folder, rest)}
+	hosts, _ := os.ReadDir(folder) // a folder that cannot be listed has none
+	for _, host := range hosts {
+		places = append(places, filepath.Join(folder, host.Name(), rest))
+	}
+	for strings.Contains(rest, "/") && !exists(old) {
+		_, rest, _ = strings.Cut(rest, "/")
+		places = append(places, filepath.Join(folder, rest))
+	}
+	if i := slices.IndexFunc(places, exists); i >= 0 && filepath.IsLocal(rest) {
+		return places[i]
 	}
 	return ""
 }

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"holdfast/recovery/settings"
+	"holdfast/snapshot"
 	"holdfast/vault/local"
 )
 
@@ -65,8 +66,9 @@ func TestRulesFollowAFolderOfAnyName(t *testing.T) {
 		keys := settings.Keys{}.With("paths", at("old/"+name)).With("exclude", pattern, at("old/"+name+"/private"))
 		return settings.Job{Name: name, Keys: keys.With("keep.within", keep)}
 	}
+	inRecovered := "recovered/till" + snapshot.PathIn(at("old"))
 	shop, photos := job("shop", "*.bak", "120d"), job("photos", "*.raw", "9d")
-	for _, dir := range []string{"recovered/old/shop", "recovered/old/photos", "laden", "bilder"} {
+	for _, dir := range []string{inRecovered + "/shop", "recovered/photos", "laden", "bilder"} {
 		if err := os.MkdirAll(at(dir), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -77,9 +79,9 @@ func TestRulesFollowAFolderOfAnyName(t *testing.T) {
 		excluded           []string
 	}{
 		{[]settings.Job{shop}, "laden", "shop", "120d", []string{"*.bak", at("laden/private")}},
-		{[]settings.Job{shop}, "recovered", "shop", "120d", []string{"*.bak", at("recovered/old/shop/private")}},
+		{[]settings.Job{shop}, "recovered", "shop", "120d", []string{"*.bak", at(inRecovered + "/shop/private")}},
 		{[]settings.Job{shop}, "old/shop/orders", "shop-files", "120d", []string{"*.bak"}},
-		{[]settings.Job{shop, photos}, "recovered", "shop photos", "120d 9d", []string{"*.bak", "*.raw", at("recovered/old/photos/private")}},
+		{[]settings.Job{shop, photos}, "recovered", "shop photos", "120d 9d", []string{"*.bak", "*.raw", at("recovered/photos/private")}},
 		{[]settings.Job{shop, photos}, "laden bilder", "shop-files photos-files", "120d 9d", []string{"*.bak", "*.raw", at("bilder/private")}},
 	} {
 		var typed, names, keep []string
