@@ -34,11 +34,11 @@ func zoneNames(names []string) string { return "site " + strings.Join(names, " o
 
 // ofSites gives the cause and the next step for the zones that the verdict names.
 func (f Facts) ofSites() (all []concern.Concern) {
-	add := func(zones []string, cause string, next remedy.Remedy) {
+	add := func(zones []string, cause string, next ...remedy.Remedy) {
 		if len(zones) > 0 {
-			c := note(ZoneNeeded, cause+" outside "+zoneNames(zones), next)
+			c := note(ZoneNeeded, cause+" outside "+zoneNames(zones), next...)
 			c.Key = prose.Some(zones)
-			if next.Text != "" { // it does not fit on the cause's line
+			if next[0].Text != "" { // it does not fit on the cause's line
 				c.Brief = c.Subject
 			}
 			all = append(all, c)
@@ -46,7 +46,9 @@ func (f Facts) ofSites() (all []concern.Concern) {
 	}
 	r, move := f.Status.Sites, remedy.Command{"vault", "move"}
 	add(r.Needed, "too few operators are", remedy.Remedy{Kind: AddElsewhere, Text: "add some elsewhere, then store the data again", Command: move})
-	add(r.Uneven, "too little earlier data is", remedy.Remedy{Kind: SpreadAgain, Text: "to store it again", Command: move})
+	// A partial drain moves only those shards for which a less loaded operator and zone are there.
+	drain := remedy.Remedy{Kind: HandOver, Text: "ask an operator at " + zoneNames(r.Uneven) + " to hand over what it can", Command: remedy.Command{"node", "drain", "--down-to", "0"}}
+	add(r.Uneven, "too little earlier data is", drain, remedy.Remedy{Kind: SpreadAgain, Text: "or store it again", Command: move})
 	add(r.Pending, "spare data is missing", remedy.Remedy{Kind: RepairNow, Command: remedy.Command{"repair"}})
 	return all
 }

@@ -199,12 +199,27 @@ func ofDisk(s Status) (list []Alert) {
 			}
 			list = append(list, one)
 		}
+		if v.Stuck != "" {
+			list = append(list, ofStuckDrain(v))
+		}
 		for _, one := range ofSpace(v, s.Volumes) {
 			one.Text += largestUserClause(s)
 			list = append(list, one)
 		}
 	}
 	return list
+}
+
+func ofStuckDrain(v volume.Status) Alert {
+	one := Alert{Severity: Warning, Category: "volume", about: v.Name + " is not drained", Detail: v.Stuck}
+	cancel := remedy.Command{"node", "volume", "resume", v.Name}
+	one.Text = fmt.Sprintf("the drain of volume %s is stuck: some shards cannot be moved", v.Name)
+	one.Remedy = remedy.Stepf("check the disks with %v; or end the drain: %v", remedy.Command{"node", "doctor"}, cancel)
+	if v.LacksRoom {
+		one.Text = fmt.Sprintf("the drain of volume %s is stuck: the rest does not fit on the other volumes", v.Name)
+		one.Remedy = remedy.Stepf("add a disk with %v; or end the drain: %v", remedy.Command{"node", "volume", "add", "FOLDER", "--size", "SIZE"}, cancel)
+	}
+	return one
 }
 
 // oversized reports whether a volume offers more room than its disk has for shards. It decides for the

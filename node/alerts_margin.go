@@ -89,11 +89,14 @@ func ofMargins(s Status, hostsOf func([]ident.PublicKey) map[ident.PublicKey]str
 }
 
 // isRetired reports whether a vault's owner has long gone on in another one, and its data is in no danger. After a move
-// without the kit, no one could end an alert about it.
+// without the kit, no one could end an alert about it. A rarely used archive looks the same, and its owner can
+// replace members only while a quorum is left.
 //
-// SPEC: A vault whose last backup is a month older than its participant's newest counts only if one more loss would destroy its data.
+// SPEC: A vault whose last backup is a month older than its participant's newest counts only if one more loss would destroy its data,
+// or if it needs its owner and still has a quorum.
 func (s Status) isRetired(v VaultStatus) bool {
-	if s.Backups == nil || v.DataGoneAfter <= 1 {
+	needsOwnerInTime := v.Mend != margin.Admit && v.BackupsStopAfter > 0
+	if s.Backups == nil || v.DataGoneAfter <= 1 || needsOwnerInTime {
 		return false
 	}
 	for _, p := range s.Backups.Participants {

@@ -54,14 +54,15 @@ func TestAVaultThatWasLeftRaisesAnAlertOnlyForItsData(t *testing.T) {
 	const day = 24 * time.Hour
 	now := time.Date(2027, 1, 10, 0, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
-		idle              time.Duration
-		goneAfter, alerts int
+		idle                         time.Duration
+		goneAfter, stopAfter, alerts int
 	}{
 		"it was left":           {idle: 40 * day, goneAfter: 2},
 		"both vaults are used":  {idle: 7 * day, goneAfter: 2, alerts: 1},
 		"its data is in danger": {idle: 40 * day, goneAfter: 1, alerts: 1},
+		"it still has a quorum": {idle: 400 * day, goneAfter: 2, stopAfter: 1, alerts: 1},
 	} {
-		losses := &vaultMargin{Report: margin.Report{Margin: margin.Margin{DataGoneAfter: c.goneAfter}, Level: margin.Critical, Mend: margin.Renew}}
+		losses := &vaultMargin{Report: margin.Report{Margin: margin.Margin{BackupsStopAfter: c.stopAfter, DataGoneAfter: c.goneAfter}, Level: margin.Critical, Mend: margin.Renew}}
 		rows := []backupwatch.Vault{{ID: "new", LastBackup: now}, {ID: "old", LastBackup: now.Add(-c.idle), Older: true}}
 		s := Status{
 			Vaults:  []VaultStatus{{Vault: "old", Report: &losses.Report, losses: losses}},

@@ -23,7 +23,7 @@ func actions() []action {
 		{Name: "host-name", Form: hostNameForm, Do: setHostName},
 		{Name: "address", Form: addressForm, Do: showAddress},
 		{Name: "mend", Form: mendForm, Do: mendAddress},
-		{Name: "leave", Form: needsNode, Do: nodeCommand("leave_done", "leave", "--no-wait")},
+		{Name: "leave", Form: leaveForm, Do: beginLeaving},
 		{Name: "stay", Form: needsNode, Do: nodeCommand("stay_done", "leave", "--cancel")},
 		{Name: "go-without", Form: withoutForm, Do: goWithout},
 		{Name: "stop", Form: needsNode, Do: nodeCommand("stop_done", "service", "remove")},

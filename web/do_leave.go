@@ -24,6 +24,22 @@ func nodeCommand(done string, args ...string) func(context.Context, *order) (rep
 	}
 }
 
+func leaveForm(o *order) form {
+	f := needsNode(o)
+	if o.hasNode() {
+		f.Fields = []input{ask(inputCheck, "force", "leave_force").optional()}
+	}
+	return f
+}
+
+func beginLeaving(ctx context.Context, o *order) (report, error) {
+	args := []string{"leave", "--no-wait"}
+	if o.get("force") != "" {
+		args = append(args, "--force")
+	}
+	return nodeCommand("leave_done", args...)(ctx, o)
+}
+
 func (s *Server) leavingProgress(wait time.Duration) leaving.Progress {
 	return s.leaving.ask(s, question[leaving.Progress]{every: nodeEvery, work: func(ctx context.Context) (leaving.Progress, error) {
 		ctx, cancel := context.WithTimeout(ctx, nodeLimit)

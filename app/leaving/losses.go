@@ -46,7 +46,7 @@ func lossesIn(report drain.StopReport, waits []Wait) (all []Loss) {
 		l := Loss{Vault: w.Vault}
 		if i := slices.IndexFunc(report.Vaults, func(v drain.StopVault) bool { return v.Vault == w.ID }); i >= 0 {
 			v := report.Vaults[i]
-			needsVote := slices.Contains([]Cause{OwnerReplaces, MembersReplace, OperatorsAdmit}, w.For)
+			needsVote := slices.Contains([]Cause{OwnerReplaces, MembersReplace, Held}, w.For)
 			l.Stops = needsVote && v.Up < v.Quorum
 			switch {
 			case v.Member && v.Segments == 0 && v.Unknown == "" && v.Logs == 0:

@@ -45,6 +45,10 @@ type StopVault struct {
 	// Spare is how many more shards the weakest segment could lose and still be read; negative if it could not be read.
 	Spare *int `json:"spare_left,omitempty"`
 
+	// LastTaker says that backups are possible now, and would stop if the node took no new shards.
+	LastTaker bool     `json:"last_taker,omitempty"`
+	Leaving   []string `json:"leaving,omitempty"` // with last_taker: the other operators that drain, or have announced an absence
+
 	Warning string `json:"warning,omitempty"` // about the loss of a zone; it does not change the answer
 }
 

@@ -153,6 +153,7 @@ func (s *StopChecker) judgeAll(ctx context.Context, r *stopRound, views []stopVi
 		if v.judgeLogs(&one, owed, func(v stopView) int { return s.absent(v, known, answering) }); err != nil {
 			one.Why = "its logs cannot be listed: " + err.Error()
 		}
+		s.judgeTakers(&one, v.charter, r.nodes)
 		out = append(out, one)
 		for _, d := range r.cut {
 			o := d.Certificate.Operator

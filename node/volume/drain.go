@@ -16,12 +16,24 @@ const DrainEvery = time.Minute
 // left or nothing can be moved. It may be killed at any moment.
 func (v *Volume) Drain(ctx context.Context) error {
 	var errs []error
+	stuck := map[string]error{}
 	for _, one := range v.Volumes.All() {
 		if one.State == nodeconfig.VolumeDraining {
-			errs = append(errs, v.drainOne(ctx, one.Name))
+			stuck[one.Name] = v.drainOne(ctx, one.Name)
+			errs = append(errs, stuck[one.Name])
 		}
 	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.stuck = stuck
 	return errors.Join(errs...)
+}
+
+// whyStuck returns what has kept the last pass of a volume's drain from moving everything; nil if nothing has.
+func (v *Volume) whyStuck(name string) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.stuck[name]
 }
 
 func (v *Volume) drainOne(ctx context.Context, name string) error {

@@ -2,9 +2,11 @@ package volume
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 
 	"holdfast/node/nodeconfig"
+	"holdfast/store"
 	"holdfast/store/pool"
 )
 
@@ -45,6 +47,10 @@ func (v *Volume) Status(ctx context.Context) []Status {
 				status.Fault = status.Err.Error()
 			}
 		}
+		if why := v.whyStuck(one.Name); why != nil && status.State == StateDraining {
+			status.Stuck = why.Error()
+			status.LacksRoom = errors.Is(why, store.ErrFull)
+		}
 		all = append(all, status)
 	}
 	return all
@@ -82,6 +88,9 @@ type Status struct {
 	Trash    int64  `json:"trash"`            // deleted shards that are not erased yet
 	Damaged  int64  `json:"damaged"`          // in quarantine
 	Fault    string `json:"fault,omitempty"`  // why its disk takes no writes
+
+	Stuck     string `json:"stuck,omitempty"`      // why its drain has left shards
+	LacksRoom bool   `json:"lacks_room,omitempty"` // the reason is that they do not fit on the other volumes
 
 	Err      error `json:"-"` // behind Reason or Fault
 	DiskFree int64 `json:"-"` // what its file system has free

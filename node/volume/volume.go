@@ -41,6 +41,8 @@ type Volume struct {
 	closed  bool
 	closing sync.WaitGroup // stores that are being closed
 	busy    bool           // so are some
+
+	stuck map[string]error // by volume: why the last pass of its drain has left shards
 }
 
 // Config is what a Volume needs. The callbacks may be nil, and may be called during Open.

@@ -85,7 +85,7 @@ func (v Vault) byOperators(l Losses) Margin {
 	operators := v.Charter.Operators() - v.lostOperators(lost)
 	spare := v.membersWithout(l.Nodes()) - v.Charter.Quorum()
 	if v.Charter.Roster.IsZero() { // a roster admits operators that the charter does not count
-		spare = min(spare, operators-v.operatorsForCommit())
+		spare = min(spare, operators-v.OperatorsForCommit())
 	}
 	m := Margin{BackupsStopAfter: max(spare+1, 0)}
 	if v.Custody.Len() == 0 {
@@ -143,8 +143,8 @@ func (v Vault) share() int {
 	return max(v.Charter.Coded().Share(v.Charter.Operators()), 1)
 }
 
-// operatorsForCommit is how many operators must take shards before the members accept a backup.
-func (v Vault) operatorsForCommit() int {
+// OperatorsForCommit is how many operators must take shards before the members accept a backup. It needs only the charter.
+func (v Vault) OperatorsForCommit() int {
 	code, share := v.Charter.Coded(), v.share()
 	return (min(code.N, code.K+share*v.Charter.Away()) + share - 1) / share
 }

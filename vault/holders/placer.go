@@ -22,6 +22,7 @@ type Placer struct {
 	Candidates []placement.Candidate
 	placed     map[int][]int // segment -> shard -> index of the candidate
 	full       []string      // see fullAmong
+	leaving    []string      // see leavingAmong
 	latecomers func()        // see AdmitLatecomers; may be nil
 }
 
@@ -36,7 +37,7 @@ func (s *Selector) NewPlacer(nonce [16]byte, nodes []p2p.Node) *Placer {
 
 // NewPlacerFor is NewPlacer for the code of an earlier charter.
 func (s *Selector) NewPlacerFor(code erasure.Code, nonce [16]byte, nodes []p2p.Node) *Placer {
-	p := &Placer{code: code, least: s.MinShardsOf(code), placed: map[int][]int{}, full: s.fullAmong(nodes)}
+	p := &Placer{code: code, least: s.MinShardsOf(code), placed: map[int][]int{}, full: s.fullAmong(nodes), leaving: s.leavingAmong(nodes)}
 	p.seed = blake3.Sum256(append(s.Vault().Bytes(), nonce[:]...))
 	candidate := s.candidates()
 	for _, n := range nodes {
@@ -98,7 +99,7 @@ func (p *Placer) Takers(refused func(node ident.PublicKey) bool) int {
 }
 
 // Place implements object.Placer. Shards for which there is no operator get no node. It refuses
-// with ErrNoRoom if the others are too few while some nodes are full.
+// with ErrNoRoom if the others are too few while some nodes are full, and likewise with ErrLeaving.
 func (p *Placer) Place(segment int) ([]ident.PublicKey, error) {
 	nodes, err := p.place(segment)
 	if err == nil {

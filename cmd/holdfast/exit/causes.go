@@ -189,6 +189,7 @@ func Causes() []cause {
 
 		remedied(object.ErrFull),
 		remedied(holders.ErrNoRoom),
+		remedied(holders.ErrLeaving),
 		remedied(object.ErrTooFewHolders),
 		{object.ErrLost, remedy.Planf("other snapshots may be intact: %v lists what is lost", remedy.Command{"check"})},
 		remedied(object.ErrOutOfReach),

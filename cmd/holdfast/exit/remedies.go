@@ -35,8 +35,9 @@ func remedies() map[error]remedy.Plan {
 	renew := remedy.Command{"vault", "change", "--renew", "--phrase-file", "KIT"}
 	lost := remedy.Remedy{Kind: GiveUpVolume, Destroys: true, Text: "if its disk is permanently lost, use --lost"}
 	return map[error]remedy.Plan{
-		object.ErrFull:    {situation.MoreSpace(situation.AskForSpace, "ask the operators for more space", "SIZE")},
-		holders.ErrNoRoom: {situation.MoreSpace(situation.AskForSpace, "ask those operators for more space", "SIZE")},
+		object.ErrFull:     {situation.MoreSpace(situation.AskForSpace, "ask the operators for more space", "SIZE")},
+		holders.ErrNoRoom:  {situation.MoreSpace(situation.AskForSpace, "ask those operators for more space", "SIZE")},
+		holders.ErrLeaving: {{Kind: AwaitQuorum, Text: "ask one of them to take new data again, or have another operator admitted; " + remedy.Here + " names the step", Command: status}},
 		shardrpc.ErrQuota: {{Kind: situation.AskForSpace, Text: "ask the owner for a larger quota",
 			Command: remedy.Command{"vault", "device", "renew", "DEVICE", "--quota", "SIZE", "--phrase-file", "KIT"}}},
 		shardrpc.ErrKeptRoom:   situation.ForKeptRoom("VAULT", true),

@@ -22,6 +22,7 @@ func nodeDrain(a *cli.App) *cobra.Command {
 	var dir, verify, downTo string
 	var cancel, noWait, dryRun bool
 	var names []string
+	var guard backupsGuard
 	c := &cobra.Command{
 		Use: "drain --dir DIR", Short: "move a node's shards, or a part of them, to other nodes", Args: cli.Exactly(0),
 		Long: "The node accepts no new shards and keeps serving while other nodes copy its shards. The drain is\n" +
@@ -59,6 +60,9 @@ func nodeDrain(a *cli.App) *cobra.Command {
 			if cancel {
 				return cancelDrain(c.Context(), a, dir)
 			}
+			if err := guard.check(c.Context(), a, dir, without); err != nil {
+				return err
+			}
 			if err := policy.Drain(dir, a.Clock(), without...); err != nil {
 				return err
 			}
@@ -67,6 +71,7 @@ func nodeDrain(a *cli.App) *cobra.Command {
 	}
 	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
+	guard.flag(c)
 	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the drain, and accept new shards again")
 	cli.SizeFlag(c.Flags(), &downTo, "down-to", "", "move shards only until the node holds this size, such as 3TB")
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "with --down-to: only say how much can move")
@@ -149,9 +154,18 @@ func endUnconfirmed(a *cli.App, d drain.Status) error {
 }
 
 func printVoting(a *cli.App, d drain.Status) {
-	if d.Voting > 0 {
+	byMembers := 0
+	for _, w := range leaving.Waits(d, nil) {
+		if w.For == leaving.MembersReplace || w.For == leaving.Held {
+			byMembers++
+		}
+	}
+	if byMembers > 0 {
+		a.Printf("the node still votes in %s whose members take its vote over; %v says what they wait for\n", prose.Plural(byMembers, "vault"), remedy.Command{"node", "leave"})
+	}
+	if byOwners := d.Voting - byMembers; byOwners > 0 {
 		a.Printf("the node still votes in %s: keep it running until each owner has replaced it with %v; their %v says if that needs guardians first\n",
-			prose.Plural(int(d.Voting), "vault"), remedy.Command{"vault", "change", "--replace", "OLD=NEW", "--phrase-file", "KIT"}, remedy.Command{"status"})
+			prose.Plural(byOwners, "vault"), remedy.Command{"vault", "change", "--replace", "OLD=NEW", "--phrase-file", "KIT"}, remedy.Command{"status"})
 	}
 }
 

@@ -24,6 +24,7 @@ func nodeLeave(a *cli.App) *cobra.Command {
 	var dir, notice string
 	var cancel, noWait bool
 	var names []string
+	var guard backupsGuard
 	c := &cobra.Command{
 		Use: "leave", Short: "leave the network, and wait until the node can be switched off", Args: cli.Exactly(0),
 		Long: "The node drains: it accepts no new shards, and keeps serving while other nodes take over.\n" +
@@ -54,6 +55,9 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			if r.notice, err = cli.ParseSpan(notice); err != nil {
 				return err
 			}
+			if err := guard.check(c.Context(), a, dir, without); err != nil {
+				return err
+			}
 			r.owners = leaving.OwnersOf(c.Context(), dir)
 			r.warnOfFixedSeats(c.Context())
 			if err := leaving.Begin(dir, a.Clock(), without...); err != nil {
@@ -64,6 +68,7 @@ func nodeLeave(a *cli.App) *cobra.Command {
 	}
 	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
+	guard.flag(c)
 	c.Flags().BoolVar(&cancel, "cancel", false, "stay in the network, and accept new shards again")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "say what the node waits for now, and return")
 	cli.TermFlag(c.Flags(), &notice, "notice", prose.FormatSpan(leaving.Notice), "how long the owners have to answer, counted from the first node leave")

@@ -16,6 +16,7 @@ import (
 
 func nodePause(a *cli.App) *cobra.Command {
 	var dir, until, reason string
+	var guard backupsGuard
 	c := &cobra.Command{
 		Use: "pause --until TIME", Short: "announce that a node will be down for a while", Args: cli.Exactly(0),
 		Long: "Tells the other nodes that this node may be down until TIME, at most 7 days ahead. Until then it\n" +
@@ -34,6 +35,9 @@ func nodePause(a *cli.App) *cobra.Command {
 			if end.IsZero() {
 				return exit.Usagef("--until is needed")
 			}
+			if err := guard.check(c.Context(), a, dir, nil); err != nil {
+				return err
+			}
 			if err := policy.Pause(dir, end, reason, now); err != nil {
 				return err
 			}
@@ -46,6 +50,7 @@ func nodePause(a *cli.App) *cobra.Command {
 		},
 	}
 	thisnode.DirFlag(c, &dir)
+	guard.flag(c)
 	c.Flags().StringVar(&until, "until", "", "end of the pause, such as 2026-12-10, 2026-12-10T18:00:00Z or 6h")
 	c.Flags().StringVar(&reason, "reason", "", "reason to announce with the pause")
 	return c
