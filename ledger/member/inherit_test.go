@@ -135,6 +135,18 @@ func TestWithheldReleasesHoldAStepBackOnlyForAWhile(t *testing.T) {
 	}
 }
 
+func TestSecondSeatWaitsForNoTrash(t *testing.T) {
+	t.Parallel()
+	g := withCandidates(t)
+	withheld := g.deleteSnapshot()
+	g.take(g.admission(g.newcomer("seventh")))
+	g.take(g.replacement(3, 4))
+	g.take(g.seating(5))
+	g.show(withheld, 0)
+	mustNot(t, g.stores[0].CheckPostponed(g.id(), g.seating(6), member.Wish{}))
+	wantErr(t, g.stores[0].CheckPostponed(g.id(), g.replacement(2, 6), member.Wish{}), ledger.ErrPostponed)
+}
+
 func TestVacantVoteWaitsForNoTrash(t *testing.T) {
 	t.Parallel()
 	g := withCandidates(t)

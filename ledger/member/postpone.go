@@ -55,6 +55,10 @@ func (v *vault) checkStepsTrash(x index, next ledger.Charter, w Wish) error {
 		return nil
 	}
 	chain := v.chain()
+	// The second of two seats must follow at once. It takes no signer away, and needs no further one.
+	if ch := chain.Current(); len(next.Members) > len(ch.Members) && next.Quorum() == ch.Quorum() {
+		return nil
+	}
 	from := w.Due
 	if changed := chain.VotersSince(); changed.After(from) {
 		from = changed

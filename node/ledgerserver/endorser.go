@@ -15,8 +15,10 @@ var _ ledgerrpc.Endorser = (*Server)(nil)
 // Endorse implements ledgerrpc.Endorser.
 func (l *Server) Endorse(ctx context.Context, vault ident.CID, m ledger.Motion) (ident.Signed, error) {
 	return query(ctx, l, vault, func(p *volume.Stores) (ident.Signed, error) {
-		if err := p.Member.CheckDriver(vault, ledgerrpc.Asker(ctx), m.Draft.Step); err != nil {
-			return ident.Signed{}, err
+		if asker := ledgerrpc.Asker(ctx); !asker.IsZero() { // otherwise this node drives
+			if err := p.Member.CheckDriver(vault, asker, m.Draft); err != nil {
+				return ident.Signed{}, err
+			}
 		}
 		return p.Member.Endorse(ctx, vault, m, l.Steps)
 	})

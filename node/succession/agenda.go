@@ -123,5 +123,10 @@ func (a *agenda) take(s *member.Store) (due []ledger.Chain) {
 			a.manager.due.forget(vault)
 		}
 	}
+	for vault := range planned {
+		if _, isKept := a.next[vault]; !isKept {
+			a.manager.due.forget(vault)
+		}
+	}
 	return due
 }

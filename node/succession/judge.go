@@ -11,6 +11,7 @@ import (
 	"holdfast/ledger/member"
 	"holdfast/node/admission"
 	"holdfast/node/members"
+	"holdfast/p2p/rpc"
 )
 
 // This file holds which steps an operator wants. A driver proposes only what it would endorse.
@@ -38,17 +39,26 @@ func (m *Manager) Wants(ctx context.Context, chain ledger.Chain, w member.Wanted
 	if err != nil {
 		return member.Wish{}, err
 	}
+	// The members ask each other while they endorse, so none may keep its turn at work meanwhile.
+	var refusal error
+	if err := rpc.Aside(ctx, func() { refusal = m.confirm(ctx, chain, w.Step) }); err != nil {
+		return member.Wish{}, err
+	}
+	return wish, refusal
+}
+
+// confirm asks the other nodes what a step needs of them now.
+func (m *Manager) confirm(ctx context.Context, chain ledger.Chain, step ledger.Step) error {
 	// SPEC: A server gets a vote only if it says that it has pulled as many entries as the endorser has.
-	if s, ok := gainer(chain.Current(), w.Step); ok {
+	if s, ok := gainer(chain.Current(), step); ok {
 		if err := m.askToPrepare(ctx, chain, s); err != nil {
-			return member.Wish{}, fmt.Errorf("%s is not ready to vote: %w", s.Name, err)
+			return fmt.Errorf("%s is not ready to vote: %w", s.Name, err)
 		}
 	}
-	if !raisesQuorum(chain.Current(), w.Step) {
-		return wish, nil
+	if raisesQuorum(chain.Current(), step) {
+		return m.confirmLargerQuorum(ctx, chain, step.In, m.isAnyPrepared)
 	}
-	ask := func(ctx context.Context, s ledger.Server) error { return m.askToPrepare(ctx, chain, s) }
-	return wish, m.confirmLargerQuorum(ctx, chain, w.Step.In, ask)
+	return nil
 }
 
 // gainer returns the server that a step gives a vote.

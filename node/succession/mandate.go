@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -23,7 +24,7 @@ func (d *drive) mandate(ctx context.Context, p planned, leaves map[ident.PublicK
 		}
 	}
 	if raisesQuorum(d.charter, p.Step) {
-		if err := d.confirmLargerQuorum(ctx, d.chain, p.Step.In, d.prepare); err != nil {
+		if err := d.confirmLargerQuorum(ctx, d.chain, p.Step.In, d.prepareAny); err != nil {
 			return ident.Signed{}, err
 		}
 	}
@@ -54,7 +55,11 @@ func (d *drive) prepare(ctx context.Context, s ledger.Server) error {
 
 // endorsed completes a motion with the draft of a step, and returns the successor if a quorum endorses it.
 func (d *drive) endorsed(ctx context.Context, step ledger.Step, motion ledger.Motion) (successor ident.Signed, err error) {
-	motion.Draft, err = d.chain.Draft(step, d.askKeys(ctx, step), d.Now())
+	keys, created := d.askKeys(ctx, step), d.Now()
+	if !created.Before(d.turn.End) { // a drive may outlast its turn, and members endorse only a draft of its own
+		created = d.turn.End.Add(-time.Millisecond)
+	}
+	motion.Draft, err = d.chain.Draft(step, keys, created)
 	if err != nil {
 		return ident.Signed{}, err
 	}

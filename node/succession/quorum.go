@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/members"
 	"holdfast/p2p/poll"
 )
 
@@ -26,7 +27,7 @@ func (s situation) judgeLargerQuorum(first ident.PublicKey) error {
 	if m, ok := s.missingMember(); ok {
 		return awaitMember(m)
 	}
-	if !s.hasSecond(first, func(ledger.Server) bool { return true }) {
+	if !slices.ContainsFunc(s.chain.Current().Candidates, func(c ledger.Server) bool { return s.mayFollow(first, c) }) {
 		return awaitSecond()
 	}
 	return nil
@@ -44,20 +45,22 @@ func (s situation) missingMember() (ledger.Member, bool) {
 	return ledger.Member{}, false
 }
 
-// hasSecond reports whether a candidate could be seated right after one, and is ready for that.
-func (s situation) hasSecond(first ident.PublicKey, isReady func(ledger.Server) bool) bool {
-	return slices.ContainsFunc(s.chain.Current().Candidates, func(c ledger.Server) bool {
-		if _, err := s.judgeCandidate(c); err != nil {
-			return false
-		}
-		return s.chain.CheckSecondSeat(first, c.Operator, s.now) == nil && isReady(c)
-	})
+// mayFollow reports whether a candidate could be seated right after another.
+func (s situation) mayFollow(first ident.PublicKey, second ledger.Server) bool {
+	_, err := s.judgeCandidate(second)
+	return err == nil && s.chain.CheckSecondSeat(first, second.Operator, s.now) == nil
 }
 
-// confirmLargerQuorum asks the members and the other candidates now, since the last sample may be an hour old.
-// Prepare returns nil for a candidate that is ready to vote.
-func (m *Manager) confirmLargerQuorum(ctx context.Context, chain ledger.Chain, first ident.PublicKey, prepare func(context.Context, ledger.Server) error) error {
-	ch := chain.Current()
+// readiness reports whether any of some candidates is ready to vote.
+type readiness func(ctx context.Context, chain ledger.Chain, candidates []ledger.Server) bool
+
+// confirmLargerQuorum asks the other candidates and the members now, since the last sample may be an hour old.
+func (m *Manager) confirmLargerQuorum(ctx context.Context, chain ledger.Chain, first ident.PublicKey, isAnyReady readiness) error {
+	ch, s := chain.Current(), m.situation(chain)
+	seconds := slices.DeleteFunc(slices.Clone(ch.Candidates), func(c ledger.Server) bool { return !s.mayFollow(first, c) })
+	if !isAnyReady(ctx, chain, seconds) {
+		return awaitSecond()
+	}
 	for _, a := range poll.Gather(ctx, ch.Members, poll.Wait{Enough: len(ch.Members), Limit: poll.AskLimit}, func(ctx context.Context, o ledger.Member) (ledger.Heads, error) {
 		return m.headsOf(ctx, ch, o)
 	}) {
@@ -65,10 +68,27 @@ func (m *Manager) confirmLargerQuorum(ctx context.Context, chain ledger.Chain, f
 			return awaitMember(a.Member)
 		}
 	}
-	if !m.situation(chain).hasSecond(first, func(c ledger.Server) bool { return prepare(ctx, c) == nil }) {
-		return awaitSecond()
-	}
 	return nil
+}
+
+// isAnyPrepared is an endorser's readiness. It asks all at once, so that dead candidates delay no endorsement.
+func (m *Manager) isAnyPrepared(ctx context.Context, chain ledger.Chain, candidates []ledger.Server) bool {
+	var asked []ledger.Member
+	for _, c := range candidates {
+		asked = append(asked, ledger.Member{Node: c.Node})
+	}
+	answers := poll.Gather(ctx, asked, poll.Wait{Enough: 1, Limit: members.AskLimit}, func(ctx context.Context, c ledger.Member) (struct{}, error) {
+		return struct{}{}, m.askToPrepare(ctx, chain, ledger.Server{Node: c.Node})
+	})
+	return poll.Succeeded(answers) > 0
+}
+
+// prepareAny is a driver's readiness. It asks one at a time, so that only one candidate pulls the ledger.
+func (d *drive) prepareAny(ctx context.Context, _ ledger.Chain, candidates []ledger.Server) bool {
+	return slices.ContainsFunc(candidates, func(c ledger.Server) bool {
+		_, answers := d.told(ctx, c.Node) // once for all vaults
+		return answers && d.prepare(ctx, c) == nil
+	})
 }
 
 func awaitMember(m ledger.Member) error {

@@ -44,11 +44,21 @@ func TestEveryFounderIsReplaced(t *testing.T) {
 	})
 }
 
+// presentDrive returns a drive of the member whose turn it is. It sets the clocks on if that one does not run.
+func (s *street) presentDrive() *drive {
+	for {
+		present := s.charter().Turn(s.now())
+		if n := s.shopOf(present.Driver.Node); slices.Contains(s.voters(), n) {
+			return must(s.driveOf(n))
+		}
+		s.jump(present.End.Sub(s.now()))
+	}
+}
+
 // refuses checks that no driver gets a mandate for a step, whatever it plans.
 func (s *street) refuses(step ledger.Step) {
 	s.t.Helper()
-	d := must(s.driveOf(s.voters()[0]))
-	if _, err := d.mandate(s.t.Context(), planned{Wanted: member.Wanted{Step: step}}, nil); !errors.Is(err, poll.ErrNoQuorum) {
+	if _, err := s.presentDrive().mandate(s.t.Context(), planned{Wanted: member.Wanted{Step: step}}, nil); !errors.Is(err, poll.ErrNoQuorum) {
 		s.t.Fatalf("a motion to %s: %v", step.Kind, err)
 	}
 }
@@ -210,14 +220,15 @@ func TestQuorumRisesOnlyForTwoCandidates(t *testing.T) {
 		s.stays("the second candidate has no space", rotation)
 		s.refusesToEndorse(seat)
 
-		s.shops[3].stop()
+		missing := s.honestVoters(s.shopOf(s.charter().Turn(s.now()).Driver.Node))[0]
+		missing.stop()
 		second.full.Store(false)
-		check(must(s.driveOf(s.shops[0])).prepare(s.t.Context(), second.server()))
+		check(s.presentDrive().prepare(s.t.Context(), second.server()))
 		s.refusesToEndorse(seat) // before any sample has missed the member
 		s.stays("a member is missing", rotation)
 		s.wantDue(ledger.StepSeat, ledger.AwaitsMember)
 
-		s.shops[3].start()
+		missing.start()
 		s.await("both votes", rotation, func() bool { return s.votes(first) && s.votes(second) })
 	})
 }
@@ -225,7 +236,7 @@ func TestQuorumRisesOnlyForTwoCandidates(t *testing.T) {
 // refusesToEndorse is refuses for a driver that checks nothing itself.
 func (s *street) refusesToEndorse(step ledger.Step) {
 	s.t.Helper()
-	if _, err := must(s.driveOf(s.voters()[0])).endorsed(s.t.Context(), step, ledger.Motion{}); !errors.Is(err, poll.ErrNoQuorum) {
+	if _, err := s.presentDrive().endorsed(s.t.Context(), step, ledger.Motion{}); !errors.Is(err, poll.ErrNoQuorum) {
 		s.t.Fatalf("a motion to %s: %v", step.Kind, err)
 	}
 }

@@ -21,7 +21,7 @@ func TestStuckDrainSaysThatTheRestDoesNotFit(t *testing.T) {
 	}
 	resizeMain(nodeconfig.MinCapacity)
 	s := b.Session()
-	for seed := range byte(40) {
+	for seed := range uint64(40) {
 		b.MustPut(s, nodetest.Segment(t, 4<<20, seed), 0)
 	}
 	must(t, b.Change(nodeconfig.VolumeChange{Do: nodeconfig.VolumeDrain, Name: "two"}))
