@@ -43,7 +43,6 @@ const (
 	Unanswered       ObstacleKind = "unanswered"        // too few members answer
 	OutdatedMembers  ObstacleKind = "outdated_members"  // too few members are upgraded
 	UnapprovedMember ObstacleKind = "unapproved_member" // the owner's key alone has seated a member
-	RemovedOperator  ObstacleKind = "removed_operator"  // bucket shards, of a vault that has removed an operator
 	NotChosen        ObstacleKind = "not_chosen"        // bucket shards that have moved without this node's offer
 )
 

@@ -186,15 +186,8 @@ func (g *Giver) askRows(ctx context.Context, v *vaultPlan, shards []*shard) (ans
 
 // logObstacle returns what keeps the space of a bucket's shard once it has moved.
 func (g *Giver) logObstacle(ctx context.Context, chain ledger.Chain, s *shard, answers []ledger.Placed, i int) ObstacleKind {
-	kind := RemovedOperator
-	if !chain.HasFormerHolders() {
-		kind = NotChosen
-		if s.state != elsewhere {
-			return ""
-		}
-	}
-	if g.KeepsLog(ctx, chain, s.key, answers, i) {
-		return kind
+	if s.state == elsewhere && g.KeepsLog(ctx, chain, s.key, answers, i) {
+		return NotChosen
 	}
 	return ""
 }

@@ -13,6 +13,7 @@ import (
 
 // This file holds the rule by which a bucket's shard leaves a node that stays. A device can write an entry that places
 // a log's shard elsewhere, so the members' word is not enough: the node must have chosen to hand the shard over.
+// A removed operator changes nothing in that: the choice counts only with the finding of an honest member.
 //
 // SPEC: A stub's shard is never removed as provisional, and as moved only if the node has chosen to hand it over or is no longer admitted.
 
@@ -45,7 +46,7 @@ func (d PastDrain) covers(r book.Record, charter ledger.Charter, answers []ledge
 // shard i, with another node.
 func (m *MovedSweeper) KeepsLog(ctx context.Context, chain ledger.Chain, k store.Key, answers []ledger.Placed, i int) (keeps bool) {
 	err := m.Volume.Use(ctx, func(p *volume.Stores) error {
-		if keeps = p.Logs.HasStub(k); !keeps || chain.HasFormerHolders() {
+		if keeps = p.Logs.HasStub(k); !keeps {
 			return nil
 		}
 		r, known, err := p.Book.Get(k)

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
 	"holdfast/store"
 	"holdfast/store/logs"
@@ -98,5 +100,25 @@ func TestABucketShardLeavesOnlyByTheNodesChoice(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAnOfferedBucketShardLeavesAfterAnOperatorWasRemoved(t *testing.T) {
+	t.Parallel()
+	v := ledgertest.NewVault("bench", 5)
+	a := newAwayOn(t, nodetest.NewBenchOf(t, t.TempDir(), v, 0))
+	offered, kept := a.coveredLog(1, "offered"), a.coveredLog(2, "kept")
+	must(t, a.Stores().Book.MarkOffered([]store.Key{offered}))
+	_, err := a.Stores().Member.Accept(v.Signed)
+	must(t, err)
+	next := v.Next(func(c *ledger.Charter) { c.Members = c.Members[:4] })
+	must(t, a.Stores().Member.Adopt(v.ID(), ident.PublicKey{}, v.Succeed(v.OwnerLane(), next, false)))
+	a.Clock.Advance(48 * time.Hour)
+	for _, found := range []bool{false, true} {
+		a.edit(4, func(s *scribe) { s.charge, s.heard = v.Charter.CID(), !found })
+		must(t, a.follow(t.Context(), v.ID(), []store.Key{offered, kept}))
+		if a.Has(offered) == found || !a.Has(kept) {
+			t.Errorf("findings %v: the offered shard is there: %v, and the other: %v", found, a.Has(offered), a.Has(kept))
+		}
 	}
 }

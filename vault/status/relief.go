@@ -9,7 +9,6 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/notice/partial"
 	"holdfast/placement"
-	"holdfast/vault/segments"
 )
 
 // This file holds the rule of when a partial drain is worth advising: the stewards' rule is played on the
@@ -42,9 +41,10 @@ func (insp *Inspector) findRelief(st *Status, m *custody.Map, working, full []p2
 	noReserve := func(int64) int64 { return 0 } // the estimate of a gateway's is generous, and would hide what small nodes gain
 	nodes := e.after(working)
 	before, _, _ := insp.holders.Fill(nodes, noReserve)
-	kept, step, n := insp.keptByGivers(), m.Len()/reliefSample+1, 0
+	step, n := m.Len()/reliefSample+1, 0
 	for s := range m.All() {
-		if n++; n%step == 0 && !kept[s.CID] {
+		n++
+		if n%step == 0 {
 			e.even(s, m.Holders(), s.RowSize*int64(step))
 		}
 	}
@@ -65,18 +65,6 @@ func (st Status) followsPartialDrains() bool {
 		}
 	}
 	return able >= st.charter.Quorum()
-}
-
-// keptByGivers returns the segments whose shards a node would keep although they have moved.
-func (insp *Inspector) keptByGivers() map[ident.CID]bool {
-	kept := map[ident.CID]bool{}
-	if insp.Replica.Chain().HasFormerHolders() {
-		ofBuckets, _ := segments.OfReadCommits(insp.Replica) // the map was made from the same entries
-		for _, s := range ofBuckets.Segments {
-			kept[s.CID] = true
-		}
-	}
-	return kept
 }
 
 // evening moves shards from full nodes to emptier ones, on paper.

@@ -75,8 +75,6 @@ func obstacleText(o drain.Obstacle) string {
 		return "too few members of " + vaults + " are upgraded"
 	case drain.UnapprovedMember:
 		return "no moved shard is freed while " + vaults + " has a member that the recovery kit alone has added"
-	case drain.RemovedOperator:
-		return "shards of buckets are not freed, because an operator was removed from " + vaults
 	case drain.NotChosen:
 		return "these shards of buckets have another holder, but this node did not hand them over"
 	}
