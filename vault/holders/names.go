@@ -44,6 +44,9 @@ func OperatorName(rep *replica.Replica, operator ident.PublicKey) string {
 		return m.Name
 	}
 	name := rep.History.Holders.NameOf(operator)
+	if c, ok := rep.Charter().Candidate(operator); ok {
+		name = c.Name
+	}
 	if name == "" || meansAnother(rep.Charter(), name) {
 		return operator.Short()
 	}
