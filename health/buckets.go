@@ -52,7 +52,7 @@ func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
 		}
 	case bucketview.Old:
 		c.Subject = prose.FormatSize(b.Uncommitted) +
-			" written to the buckets has waited for a commit for more than a day, and is neither audited nor repaired"
+			" written to the buckets has waited for a commit for more than a day, and is not audited"
 		if b.Running {
 			c = c.With(remedy.Remedy{Kind: AwaitCommit, Text: "see why the gateway on " + b.Writer + " cannot commit: its log gives the reason"})
 		}

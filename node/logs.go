@@ -12,20 +12,24 @@ import (
 	"holdfast/store/logs"
 )
 
-// LogStatus counts the logs of buckets that no certified shard holds yet. They are not audited or repaired.
+// LogStatus counts the logs of buckets that no certified shard holds yet. They are not audited.
 type LogStatus struct {
 	Files int64 `json:"files"` // one for each log
 	Bytes int64 `json:"bytes"` // their size
 }
 
 func (n *Node) logKeeper() *upkeep.LogKeeper {
+	grace := upkeep.RepairRulesOf(n.config).After
 	return &upkeep.LogKeeper{
-		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert, Intent: n.policy.Intent,
-		Wait: upkeep.RepairRulesOf(n.config).After / 10, Now: n.now, Log: n.log,
+		Volume: n.volume, Charters: n.charters, Keys: n.keys, Intent: n.policy.Intent,
+		Wait: grace / 10, Grace: grace, Now: n.now, Log: n.log,
 		Give: func(ctx context.Context, chain ledger.Chain, node ident.PublicKey, name logs.Name, file []byte) error {
 			return n.throttle.Send(ctx, chain.ID(), traffic.ClassRepair, int64(len(file)), func() error {
 				return n.holders.Handover(ctx, node, chain.ID(), shardrpc.Shown(chain.Charters()), name, file)
 			})
+		},
+		List: func(ctx context.Context, chain ledger.Chain, node ident.PublicKey, q logs.Query) (logs.Listing, error) {
+			return n.holders.Logs(node, chain.ID(), shardrpc.Shown(chain.Charters())).List(ctx, q)
 		},
 	}
 }

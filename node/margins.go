@@ -47,6 +47,7 @@ func (n *Node) marginOf(p *volume.Stores, vault ident.CID) (vaultMargin, error) 
 	}
 	found := n.lossesOf(p, v)
 	m := vaultMargin{Report: v.Judge(found), isEvicted: n.policy.Evicted(vault)}
+	m.Report, m.lost = n.weighLogs(p, m.Report, vault, found.Lasting)
 	if !m.Level.NeedsPerson() {
 		return m, nil
 	}

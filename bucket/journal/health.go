@@ -46,8 +46,10 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 		if query.Writer {
 			q.noteRoom(taken, listing)
 		}
+		q.heard = time.Now()
+		q.fenced, q.abandoned = listing.Fenced >= w.cfg.Epoch, listing.Abandoned >= w.cfg.Epoch
 		// SPEC: Such a call renews no lease, because a successor would not wait for it.
-		if q.heard, q.fenced = time.Now(), listing.Fenced >= w.cfg.Epoch; !q.fenced && query.Writer {
+		if q.keepsEpoch() && query.Writer {
 			w.confirm(b, q, sent)
 		}
 		w.reviewNeeds()
@@ -78,6 +80,9 @@ func (w *Writer) givesWay(b *bench) bool {
 //
 // SPEC: A holder **answers** for ten seconds after its last answer, and while a question to it is carried.
 func (q *queue) answers() bool { return time.Since(q.heard) < Lease || q.asking.IsCarried() }
+
+// keepsEpoch reports whether the epoch goes on at the holder.
+func (q *queue) keepsEpoch() bool { return !q.fenced && !q.abandoned }
 
 // confirm notes that a holder had no fence at some time after sent. The lock is held.
 //
@@ -158,7 +163,7 @@ func (w *Writer) obstacle() error {
 	if w.failure != nil {
 		return w.failure
 	}
-	serves := func(row int) bool { return w.bench.queues[row].answers() && !w.bench.queues[row].fenced }
+	serves := func(row int) bool { return w.bench.queues[row].answers() && w.bench.queues[row].keepsEpoch() }
 	if time.Since(*w.lease.Load()) > Ping && !w.bench.Enough(serves) {
 		return ErrStalled
 	}
@@ -204,6 +209,8 @@ type Status struct {
 	Stuck   bool // writes are refused, and enough holders answer for a restart
 	Leaving bool // a seated node takes no more appends
 	Tight   bool // content is refused, because only the reserve is left
+
+	Abandoned bool // a seated node takes appends only of a new epoch
 }
 
 // Lag says how many durable bytes of open logs a seat lacks.
@@ -236,6 +243,9 @@ func (w *Writer) Status() Status {
 			}
 			if b == w.bench && q.holder != nil && !q.answers() {
 				s.Silent = append(s.Silent, lag.Node)
+			}
+			if b == w.bench && q.abandoned {
+				s.Abandoned = true
 			}
 			if errors.Is(q.failing, logs.ErrLeaving) {
 				s.Leavers, s.Leaving = append(s.Leavers, lag.Node), s.Leaving || b == w.bench

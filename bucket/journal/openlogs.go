@@ -2,16 +2,33 @@ package journal
 
 import "slices"
 
-// OpenLog is an open log, as its seats claim to have it.
+// OpenLog is an open log, as its seats and the members claim to have it.
 type OpenLog struct {
 	Seating
 	Number uint64
-	Size   int64  // of the row that k seats have at least
-	Has    []bool // by row: the seat has that much
+	Size   int64    // of the row that k seats have at least
+	Has    []bool   // by row: the seat has that much
+	Copies [][]Seat // by row: the members that have that much of the seat's stated file; may be nil
 }
 
 // Safe reports whether enough rows have the log.
-func (l OpenLog) Safe() bool { return l.Enough(func(row int) bool { return l.Has[row] }) }
+func (l OpenLog) Safe() bool {
+	return l.Enough(func(row int) bool { return l.Has[row] || len(l.CopiesOf(row)) > l.Faults })
+}
+
+// CopiesOf returns the members that have a row besides its seat.
+func (l OpenLog) CopiesOf(row int) []Seat {
+	if l.Copies == nil {
+		return nil
+	}
+	return l.Copies[row]
+}
+
+// kept returns how much of a row its seat has, or the members if that is more.
+func (p *Poll) kept(seat Seat, log uint64, row int) int64 {
+	stated, _ := p.copies(seat, log, row)
+	return max(p.size(seat.Node, log, row), stated.Size)
+}
 
 // OpenLogs lists the logs that k rows show, without reading any.
 func (p *Poll) OpenLogs() (all []OpenLog) {
@@ -20,7 +37,7 @@ func (p *Poll) OpenLogs() (all []OpenLog) {
 		for _, s := range p.q.Seatings {
 			sizes := make([]int64, len(s.Seats))
 			for row, seat := range s.Seats {
-				sizes[row] = p.size(seat.Node, log, row)
+				sizes[row] = p.kept(seat, log, row)
 			}
 			if slices.Sort(sizes); sizes[len(sizes)-s.K] > l.Size {
 				l.Seating, l.Size = s, sizes[len(sizes)-s.K]
@@ -29,7 +46,12 @@ func (p *Poll) OpenLogs() (all []OpenLog) {
 		if l.Size == 0 {
 			return all
 		}
-		l.Has = make([]bool, len(l.Seats))
+		l.Has, l.Copies = make([]bool, len(l.Seats)), make([][]Seat, len(l.Seats))
+		for row, seat := range l.Seats {
+			if stated, members := p.copies(seat, log, row); stated.Size >= l.Size {
+				l.Copies[row] = members
+			}
+		}
 		all = append(all, l)
 		p.Confirm(all[len(all)-1:])
 	}

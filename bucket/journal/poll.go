@@ -21,11 +21,13 @@ const (
 
 // Question asks the holders for the open logs of an epoch.
 type Question struct {
+	Vault    ident.CID
 	Lane     ident.PublicKey
 	Epoch    uint64
 	From     uint64 // the first log
 	Seatings []Seating
 	Members  []Seat // they may have copies
+	Quorum   int    // of the Members
 	Holders  Holders
 	Gone     func(Seat) bool // such a seat counts as fenced and empty unless it answers
 	Grace    time.Duration   // how long the rest is waited for once a cut is possible
@@ -44,9 +46,10 @@ type Poll struct {
 
 // listed is one holder's answer.
 type listed struct {
-	files  map[uint64][]logs.File // by log
-	silent time.Duration          // negative if unknown
-	failed atomic.Bool            // it did not deliver what it listed
+	files  map[uint64][]logs.File             // by log
+	stated map[ident.PublicKey]logs.Statement // by seat
+	silent time.Duration                      // negative if unknown
+	failed atomic.Bool                        // it did not deliver what it listed
 	health Health
 }
 
@@ -87,7 +90,9 @@ func Ask(ctx context.Context, q Question) *Poll {
 		} else if r, ok := errors.AsType[refusalError](answer.err); ok {
 			p.refusals[p.nodes[i]] = r.Reason()
 		}
-		if endGrace == nil && p.Verdict(Position{}) != Undecided {
+		// A seat that has lost its disk answers too, and only the members then have its rows.
+		awaitsMembers := q.Fence && !p.membersAreHeard()
+		if endGrace == nil && !awaitsMembers && p.Verdict(Position{}) != Undecided {
 			endGrace = q.afterGrace(ctx, cancel)
 			defer endGrace()
 		}
@@ -126,15 +131,26 @@ func (q Question) ask(ctx context.Context, node ident.PublicKey) reply {
 	for _, s := range q.Seatings {
 		most = max(most, len(s.Seats)+1)
 	}
-	l := &listed{files: map[uint64][]logs.File{}}
+	var files []logs.File
 	silent, err := List(ctx, h, logs.Query{From: logs.Name{Lane: q.Lane, Epoch: q.Epoch, Number: q.From}}, func(f logs.File) bool {
-		if f.Epoch == q.Epoch && (len(l.files[f.Number]) < most || f.Copy == 0 && len(l.files[f.Number]) < 2*most) {
-			l.files[f.Number] = append(l.files[f.Number], f)
+		if f.Epoch == q.Epoch {
+			files = append(files, f)
 		}
 		return f.Epoch <= q.Epoch
 	})
-	l.silent = silent
-	return reply{l, err}
+	if err != nil {
+		return reply{err: err}
+	}
+	l := &listed{files: map[uint64][]logs.File{}, silent: silent, stated: q.readStatements(ctx, h, files)}
+	for _, f := range files {
+		have := len(l.files[f.Number])
+		isOwn := f.Copy == 0 && have < 2*most
+		// Any node can give an honest holder junk, which must not crowd out the seats' copies.
+		if have < most || isOwn || l.isStated(f) {
+			l.files[f.Number] = append(l.files[f.Number], f)
+		}
+	}
+	return reply{listed: l}
 }
 
 // List calls each for a holder's files, page by page, until it returns false. It returns for how long the holder
@@ -197,11 +213,15 @@ func (p *Poll) size(node ident.PublicKey, log uint64, row int) (size int64) {
 	return size
 }
 
-func (p *Poll) answer(seat Seat, row int, cut Position) Answer {
-	switch l := p.answers[seat.Node]; {
-	case seat.Node.IsZero(), (l == nil || l.failed.Load()) && p.q.Gone(seat):
+func (p *Poll) answer(s Seating, row int, cut Position) Answer {
+	seat := s.Seats[row]
+	if stated, ok := p.standIn(s, seat); ok {
+		return statedAnswer(stated, cut)
+	}
+	switch l := p.usable(seat.Node); {
+	case seat.Node.IsZero(), l == nil && p.q.Gone(seat) && p.membersAreHeard():
 		return Ends
-	case l == nil || l.failed.Load():
+	case l == nil:
 		return Unheard
 	case p.goesOn(seat, row, cut):
 		return GoesOn
@@ -228,7 +248,7 @@ func (p *Poll) MayHide(cut Position) bool {
 func (p *Poll) Verdict(cut Position) Verdict {
 	v := Certain
 	for _, s := range p.q.Seatings {
-		v = min(v, s.Judge(func(row int) Answer { return p.answer(s.Seats[row], row, cut) }))
+		v = min(v, s.Judge(func(row int) Answer { return p.answer(s, row, cut) }))
 	}
 	return v
 }
@@ -240,11 +260,11 @@ func (p *Poll) Durable(end Position) bool {
 	})
 }
 
-// Unheard returns the seats that have not answered and are not gone.
+// Unheard returns the seats that have not answered, not even through a statement, and are not gone.
 func (p *Poll) Unheard() (seats []Seat) {
 	for _, s := range p.q.Seatings {
 		for row, seat := range s.Seats {
-			if p.answer(seat, row, Position{}) == Unheard && !slices.Contains(seats, seat) {
+			if p.answer(s, row, Position{}) == Unheard && !slices.Contains(seats, seat) {
 				seats = append(seats, seat)
 			}
 		}
@@ -268,6 +288,9 @@ func (p *Poll) Heard(within time.Duration) bool {
 func (p *Poll) Deserted(within time.Duration) bool {
 	return !slices.ContainsFunc(p.q.Seatings, func(s Seating) bool {
 		silent := func(row int) bool {
+			if _, isStated := p.standIn(s, s.Seats[row]); isStated { // it takes no appends
+				return true
+			}
 			l := p.answers[s.Seats[row].Node]
 			return l != nil && (l.silent < 0 || l.silent >= within)
 		}
@@ -277,6 +300,9 @@ func (p *Poll) Deserted(within time.Duration) bool {
 
 // LeaseLeft returns for how long a writer that was fenced may still think itself fresh.
 func (p *Poll) LeaseLeft() (left time.Duration) {
+	if len(p.Stated()) > 0 { // a statement does not say when the writer was last heard
+		return Lease
+	}
 	for _, s := range p.q.Seatings {
 		for _, seat := range s.Seats {
 			if l := p.answers[seat.Node]; l != nil {
@@ -314,8 +340,13 @@ func (p *Poll) Backlog() (b Backlog) {
 	for _, l := range p.OpenLogs() {
 		b.Bytes += l.Size * int64(l.K)
 		for row, seat := range l.Seats {
-			b.addLag(Lag{seat, row, l.Size - p.size(seat.Node, l.Number, row)})
-			if l.Has[row] && b.Written.IsZero() {
+			b.addLag(Lag{seat, row, l.Size - p.kept(seat, l.Number, row)})
+			switch {
+			case !b.Written.IsZero():
+			case len(l.Copies[row]) > 0:
+				stated, _ := p.copies(seat, l.Number, row)
+				b.Written = time.UnixMilli(stated.Written)
+			case l.Has[row]:
 				b.Written = time.UnixMilli(p.answers[seat.Node].files[l.Number][0].Written)
 			}
 		}

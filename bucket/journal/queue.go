@@ -47,6 +47,7 @@ type queue struct {
 	heard     time.Time     // when the last answer came
 	confirmed time.Time     // when the last call was sent that showed no fence
 	fenced    bool
+	abandoned bool // the holder has given the epoch up, so a successor need not fence it
 	late      bool // a record has waited for it in vain, and it has not caught up since
 
 	taken, limit int64 // the bytes that it has flushed, and up to how many it has room

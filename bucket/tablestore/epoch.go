@@ -28,7 +28,10 @@ const (
 	stuckTicks = 10               // seconds of being stuck before a restart
 )
 
-var errStuck = errors.New("writes have stalled, so the journal is restarted")
+var (
+	errStuck     = errors.New("writes have stalled, so the journal is restarted")
+	errAbandoned = errors.New("a node has stopped waiting for this gateway, so the journal is restarted")
+)
 
 // epoch is one term as the writer, from a restart until the next.
 type epoch struct {
@@ -165,6 +168,8 @@ func (e *epoch) fault(st journal.Status, stuck int) error {
 		return err
 	case stuck >= stuckTicks:
 		return fmt.Errorf("%w: %w", errStuck, err)
+	case st.Abandoned && e.store.now().Sub(e.began) >= commitAtLeast: // a lying seat can cause only one restart a day
+		return errAbandoned
 	}
 	return nil
 }

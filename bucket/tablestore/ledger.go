@@ -83,7 +83,8 @@ type Terms struct {
 	Owner      ident.PublicKey
 	Code       erasure.Code
 	Faults     int               // f
-	Members    []Seat            // they keep what leaving nodes hand over
+	Members    []Seat            // they keep what seats hand over
+	Quorum     int               // of the Members
 	Admitted   []ident.PublicKey // operators, those of the members included
 	Recipient  seal.Recipient
 	Identities []seal.Identity

@@ -148,7 +148,7 @@ type Report struct {
 	Stopped    bool   // the writer was shut down, and has left no open logs
 	Running    bool   // holders have heard it within the last ten seconds
 
-	Uncommitted int64     // bytes, which are neither audited nor repaired yet
+	Uncommitted int64     // bytes, which are not audited yet
 	Since       time.Time // when the oldest open log last grew; zero if there is none
 	Behind      []Lag     // seats that do not answer are among them
 	Unheard     []Seat

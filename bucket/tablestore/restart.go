@@ -291,7 +291,7 @@ func (s *Store) commitRecovered(ctx context.Context, el election, h head, r *rec
 		m.Cuts = withLatest(m.Cuts, cut{h.Epoch, r.cut})
 	}
 	closer := s.closer(s.chain(h, r.poll), own.newest.Entry)
-	for _, seat := range r.poll.Unheard() {
+	for _, seat := range slices.Concat(r.poll.Unheard(), r.poll.Stated()) {
 		closer.Skip(seat.Node)
 	}
 	next, err := s.offer(ctx, m, closer, r.logs, func(l *journal.Log) []Seat { return wantedFor(l, seating) }, nil)

@@ -15,6 +15,7 @@ from disks import RECORD_MAGIC, read_or_less, rebuild_row
 
 HEADER = struct.Struct("<8sBB2xIQQI32s")  # magic, k, n, sealed, epoch, log, offset, prev
 MAX_LOG, SUFFIX = 64 << 20, 72
+FIRST_STATEMENT = 1 << 62  # files with such numbers are no logs
 NAME = re.compile(r"(\d+)\.(\d+)\.(\d+)(?:\.[0-9a-f]{16})?(?:_(?:closed|covered)_\d+_(\d+)_\d+_([0-9a-f]{64})_\d+|_at_(\d{1,5})(?:_(\d+))?)?", re.ASCII)
 
 LogFile = collections.namedtuple("LogFile", "lane epoch log row size path gap", defaults=[0])  # a marker has no path
@@ -32,7 +33,8 @@ class Journal:
         self.files = []
         self.rows = functools.lru_cache(2)(self.read_rows)
         for lane, path in self.disks.logs[vault.id[4:].hex()]:
-            if match := NAME.fullmatch(os.path.basename(path)):
+            match = NAME.fullmatch(os.path.basename(path))
+            if match and int(match[2]) < FIRST_STATEMENT:
                 with attempt(path):
                     epoch, log, row = map(int, match.groups()[:3])
                     gap, most = int(match[6] or 0), int(match[7] or MAX_LOG)

@@ -26,12 +26,14 @@ func TestDrainWaitsForLogs(t *testing.T) {
 	must(t, g.Append(ctx, g.Log(1), 0, []byte("record")))
 	down, given := d.Vault.Members[3].Node.Public(), make(chan string, 8)
 	k := &upkeep.LogKeeper{
-		Volume: d.Bench.Volume, Charters: d.Charters, Self: d.Bench.Keys.Cert, Intent: d.orders.Intent, Wait: time.Hour, Now: d.Clock.Now, Log: d.Bench.Log,
-		Give: func(_ context.Context, _ ledger.Chain, node ident.PublicKey, _ logs.Name, file []byte) error {
+		Volume: d.Bench.Volume, Charters: d.Charters, Keys: d.Bench.Keys, Grace: 10 * time.Hour, Intent: d.orders.Intent, Wait: time.Hour, Now: d.Clock.Now, Log: d.Bench.Log,
+		Give: func(_ context.Context, _ ledger.Chain, node ident.PublicKey, name logs.Name, file []byte) error {
 			if node == down {
 				return errors.New("no answer")
 			}
-			given <- string(file)
+			if !name.IsStatement() {
+				given <- string(file)
+			}
 			return nil
 		},
 	}

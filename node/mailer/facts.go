@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
+	"holdfast/store/logs"
 )
 
 // This file holds what a letter says of a deletion, by this member's ledger alone.
@@ -39,11 +40,6 @@ type effect struct {
 	commitsGoing, commitsLeft int // of the buckets; they are no backups
 }
 
-// bucketSource is the source of all commits of buckets.
-//
-// SPEC: A bucket commit is an entry of kind `snapshot` whose `source` is the ASCII text `holdfast bucket1`.
-const bucketSource = "holdfast bucket1"
-
 // leavesNone reports whether no backup would remain. Only in a request that takes no backup does a commit count as one.
 func (e effect) leavesNone() bool {
 	keepsBuckets := e.going == 0 && e.commitsLeft > 0
@@ -58,7 +54,7 @@ func effectOf(r ledger.Request, backups []member.Backup, named map[ident.CID]boo
 	e, loses, keeps := effect{known: true}, map[source]bool{}, map[source]bool{}
 	for _, b := range backups {
 		_, goes := slices.BinarySearchFunc(r.Targets, b.Entry, ident.CID.Compare)
-		isCommit := string(b.Source[:]) == bucketSource
+		isCommit := logs.IsCommitSource(b.Source)
 		switch {
 		case isCommit && goes:
 			e.commitsGoing++

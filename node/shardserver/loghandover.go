@@ -1,11 +1,14 @@
 package shardserver
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
@@ -41,8 +44,43 @@ func (s *session) TakeLog(ctx context.Context, n logs.Name, size int64, r io.Rea
 			return err
 		}
 		h := logstore.Handover{Name: n, Size: size, Giver: giver, Enrolled: s.enrolled(p, n.Lane)}
+		if n.IsStatement() {
+			return s.takeStatement(ctx, p, h, untilGone{r, p.Gone})
+		}
 		return p.Logs.Take(ctx, s.vault, h, untilGone{r, p.Gone})
 	})
+}
+
+// takeStatement charges a statement to the operator of its signer, who need not be the peer.
+//
+// SPEC: A member takes a statement only if a node of an operator that some charter has admitted has signed it.
+func (s *session) takeStatement(ctx context.Context, p *volume.Stores, h logstore.Handover, r io.Reader) error {
+	file, err := io.ReadAll(io.LimitReader(r, logs.MaxStatement+1))
+	if err != nil {
+		return err
+	}
+	stated, err := logs.VerifyStatement(s.vault, h.Name, file)
+	if err != nil {
+		return fmt.Errorf("%w: %w", shardrpc.ErrBadRequest, err)
+	}
+	signer, err := ledger.VerifyNodeCertificate(stated.Certificate)
+	if err != nil || signer.Node != stated.Node {
+		return fmt.Errorf("%w: the statement lacks its node's certificate", shardrpc.ErrBadRequest)
+	}
+	if !s.everAdmitted(p, signer.Operator) {
+		return fmt.Errorf("%w: no rule set has admitted the statement's operator", shardrpc.ErrForbidden)
+	}
+	h.Giver = signer.Operator
+	return p.Logs.Take(ctx, s.vault, h, bytes.NewReader(file))
+}
+
+// everAdmitted judges by the ledger, which a member has unless it has only just got its vote.
+func (s *session) everAdmitted(p *volume.Stores, operator ident.PublicKey) bool {
+	charters := []ledger.Charter{s.inForce(p)}
+	if chain, err := p.Member.Chain(s.vault); err == nil {
+		charters = append(charters, chain.Since(s.vault)...)
+	}
+	return slices.ContainsFunc(charters, func(c ledger.Charter) bool { return c.Admits(operator) })
 }
 
 // giver returns the peer's operator, if this node takes its logs. Two leaving nodes must not rely on each other.

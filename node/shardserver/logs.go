@@ -24,11 +24,24 @@ var _ shardrpc.LogSession = (*session)(nil)
 // commitRoom is what appends leave of every quota, so that the commit which covers them still fits.
 const commitRoom = 2 << 20
 
-// readsLogs is use for a device that may read. No node needs another's logs.
+// readsLogs is use for a device that may read. No node reads another's logs.
 func (s *session) readsLogs(ctx context.Context, f func(p *volume.Stores) error) error {
 	return s.use(ctx, func(p *volume.Stores) error {
 		if s.steward() || !s.grant().Rights.CanRead() {
 			return fmt.Errorf("%w: only devices that may read have access to logs", shardrpc.ErrForbidden)
+		}
+		return f(p)
+	})
+}
+
+// listsLogs is readsLogs, and also lets a member see which copies are here.
+func (s *session) listsLogs(ctx context.Context, f func(p *volume.Stores) error) error {
+	if !s.steward() {
+		return s.readsLogs(ctx, f)
+	}
+	return s.use(ctx, func(p *volume.Stores) error {
+		if _, member := s.inForce(p).MemberByNode(s.peer); !member {
+			return fmt.Errorf("%w: of the nodes, only members may list logs", shardrpc.ErrForbidden)
 		}
 		return f(p)
 	})
@@ -183,9 +196,9 @@ func (s *session) reserveForFence(p *volume.Stores) (release func(), err error) 
 
 // ListLogs implements shardrpc.LogSession.
 func (s *session) ListLogs(ctx context.Context, q logs.Query) (l logs.Listing, err error) {
-	err = s.readsLogs(ctx, func(p *volume.Stores) error {
+	err = s.listsLogs(ctx, func(p *volume.Stores) error {
 		_ = p.CoverLogs(ctx, s.vault, p.Certified) // the background tries again, and reports
-		q.Writer = q.Writer && q.From.Lane == s.peer
+		q.Writer = q.Writer && q.From.Lane == s.peer && !s.steward()
 		if l = p.Logs.List(s.vault, q); q.Writer {
 			l.Room, l.ForFreeing = s.roomForAppends(ctx, p)
 			l.Failing = s.Volume.Fault() != nil

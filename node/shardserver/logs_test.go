@@ -170,7 +170,7 @@ func TestWhoMayUseLogs(t *testing.T) {
 		_, err := who.Read(ctx, n, 0, 1)
 		wantErr(t, name+" reads", err, unless(who.reads))
 		_, err = who.List(ctx, logs.Query{From: n, Writer: true})
-		wantErr(t, name+" lists", err, unless(who.reads))
+		wantErr(t, name+" lists", err, unless(who.reads || name == "member"))
 		wantErr(t, name+" appends in its lane", who.Append(ctx, who.Log(1), 0, data), unless(who.writes))
 		wantErr(t, name+" fences its lane", who.Fence(ctx, who.Lane, 1, ident.Signed{}), unless(who.writes))
 		wantErr(t, name+" appends in another", who.Append(ctx, n, 6, data), shardrpc.ErrForbidden)

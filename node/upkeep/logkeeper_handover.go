@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +44,7 @@ func (k *LogKeeper) Handed(charter ledger.Charter, f logs.File) (enough bool, la
 }
 
 func (k *LogKeeper) others(charter ledger.Charter) []ledger.Member {
-	return slices.DeleteFunc(slices.Clone(charter.Members), func(m ledger.Member) bool { return m.Node == k.Self.Node })
+	return slices.DeleteFunc(slices.Clone(charter.Members), func(m ledger.Member) bool { return m.Node == k.Keys.Cert.Node })
 }
 
 func (k *LogKeeper) has(vault ident.CID, node ident.PublicKey, f logs.File) (has bool) {
@@ -53,20 +52,40 @@ func (k *LogKeeper) has(vault ident.CID, node ident.PublicKey, f logs.File) (has
 	return has
 }
 
-// HandOver gives the uncovered logs to the members, in each vault that this node has been leaving for Wait.
+// HandOver gives logs to the members: all uncovered ones in each vault that this node has been leaving for Wait, and
+// in other vaults those whose gateway is gone.
 func (k *LogKeeper) HandOver(ctx context.Context) error {
 	return k.each(ctx, "logs are not handed over to all members yet", slog.LevelWarn, k.handOver)
 }
 
 func (k *LogKeeper) handOver(ctx context.Context, vault ident.CID) error {
-	if due, err := k.due(ctx, vault); err != nil || !due {
+	var due bool
+	k.with(vault, func(s *state) { due = s.handing.over(k.Now(), min(max(k.Wait/10, LogsEvery), handAtLeast)) })
+	if !due || k.Intent().LeavesOut(vault) {
+		return nil
+	}
+	leaves, err := k.hasBeenLeaving(ctx, vault)
+	if err != nil {
 		return err
 	}
-	var files []logs.File
+	err = k.abandon(ctx, vault, leaves) // a leaving node's files are of use without a statement too
+	if leaves {
+		return errors.Join(err, k.leave(ctx, vault))
+	}
+	return errors.Join(err, k.heal(ctx, vault))
+}
+
+// leave gives the statements first, since they say whose the other files are.
+func (k *LogKeeper) leave(ctx context.Context, vault ident.CID) error {
+	var files, others []logs.File
 	err := k.Volume.Use(ctx, func(p *volume.Stores) error {
-		files = p.Logs.Uncovered(vault)
+		for _, s := range p.Logs.Statements(ctx, vault) {
+			files = append(files, s.File)
+		}
+		others = slices.DeleteFunc(p.Logs.Uncovered(vault), func(f logs.File) bool { return f.IsStatement() })
 		return nil
 	})
+	files = append(files, others...)
 	if err != nil || len(files) == 0 {
 		return err
 	}
@@ -74,28 +93,31 @@ func (k *LogKeeper) handOver(ctx context.Context, vault ident.CID) error {
 	if err != nil {
 		return err
 	}
+	return k.toOthers(chain, func(node ident.PublicKey) error { return k.giveAll(ctx, chain, node, files) })
+}
+
+// toOthers calls give for each other member's node.
+func (k *LogKeeper) toOthers(chain ledger.Chain, give func(node ident.PublicKey) error) error {
 	return errors.Join(fan.Map(k.others(chain.Current()), membersAtOnce, func(m ledger.Member) error {
-		if err := k.giveAll(ctx, chain, m.Node, files); err != nil {
+		if err := give(m.Node); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 		return nil
 	})...)
 }
 
-// due reports whether the node has been leaving a vault for long enough, and an attempt is due.
-func (k *LogKeeper) due(ctx context.Context, vault ident.CID) (due bool, err error) {
+// hasBeenLeaving reports whether the node has been leaving a vault for Wait.
+func (k *LogKeeper) hasBeenLeaving(ctx context.Context, vault ident.CID) (has bool, err error) {
 	intent, now := k.Intent(), k.Now()
-	k.with(vault, func(s *state) { due = s.handing.over(now, min(max(k.Wait/10, LogsEvery), handAtLeast)) })
-	if !due || intent.LeavesOut(vault) {
-		return false, nil
-	}
 	leaves := !intent.Draining.IsZero()
+	// The drain's date outlasts a restart; the process's own outlasts a clock that was set back.
+	hasDrained := leaves && now.Sub(intent.Draining) >= k.Wait
 	if !leaves {
 		chain, err := k.Charters.Remembered(ctx, vault)
 		if err != nil {
 			return false, err
 		}
-		leaves = !chain.Current().Admits(k.Self.Operator)
+		leaves = !chain.Current().Admits(k.Keys.Cert.Operator)
 	}
 	k.with(vault, func(s *state) {
 		if !leaves {
@@ -103,11 +125,13 @@ func (k *LogKeeper) due(ctx context.Context, vault ident.CID) (due bool, err err
 		} else if s.leaving.IsZero() {
 			s.leaving = now
 		}
-		// The drain's date outlasts a restart; the process's own outlasts a clock that was set back.
-		due = leaves && (now.Sub(s.leaving).Abs() >= k.Wait || !intent.Draining.IsZero() && now.Sub(intent.Draining) >= k.Wait)
+		has = leaves && now.Sub(s.leaving).Abs() >= k.Wait
 	})
-	return due, nil
+	return has || hasDrained, nil
 }
+
+// errUnread says that a file of this node could not be read.
+var errUnread = errors.New("read log")
 
 // giveAll stops at the first file that the member does not take. One that cannot be read keeps back no other.
 func (k *LogKeeper) giveAll(ctx context.Context, chain ledger.Chain, node ident.PublicKey, files []logs.File) (unread error) {
@@ -118,7 +142,7 @@ func (k *LogKeeper) giveAll(ctx context.Context, chain ledger.Chain, node ident.
 		}
 		data, err := k.read(ctx, vault, f)
 		if err != nil {
-			unread = fmt.Errorf("read log %v: %w", f.Name, err)
+			unread = fmt.Errorf("%w %v: %w", errUnread, f.Name, err)
 			continue
 		}
 		if err := k.Give(ctx, chain, node, f.Name, data); err != nil {
@@ -139,15 +163,10 @@ func (s *state) gave(v version, node ident.PublicKey) {
 	s.given[v][node] = true
 }
 
-func (k *LogKeeper) read(ctx context.Context, vault ident.CID, f logs.File) ([]byte, error) {
-	data := bytes.NewBuffer(make([]byte, 0, f.Size))
-	err := k.Volume.Use(ctx, func(p *volume.Stores) error {
-		log, err := p.Logs.Open(ctx, vault, f.Name)
-		if err != nil {
-			return err
-		}
-		defer log.Close()
-		return log.Copy(data, 0, f.Size)
+func (k *LogKeeper) read(ctx context.Context, vault ident.CID, f logs.File) (data []byte, err error) {
+	err = k.Volume.Use(ctx, func(p *volume.Stores) error {
+		data, err = p.Logs.ReadAll(ctx, vault, f)
+		return err
 	})
-	return data.Bytes(), err
+	return data, err
 }

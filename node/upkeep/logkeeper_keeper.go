@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/identity"
 	"holdfast/node/members"
 	"holdfast/node/policy"
 	"holdfast/node/volume"
@@ -27,14 +28,17 @@ const vaultsAtOnce = 8
 type LogKeeper struct {
 	Volume   *volume.Volume
 	Charters *members.Charters
-	Self     ledger.NodeCertificate
+	Keys     identity.Keyring
 	Intent   func() policy.Intent
 	Wait     time.Duration // for the gateway's commit, before a leaving node hands its logs over
+	Grace    time.Duration // for the gateway's return, before any node does
 	Now      func() time.Time
 	Log      *slog.Logger
 
 	// Give hands a whole file to a member's node.
 	Give func(ctx context.Context, chain ledger.Chain, node ident.PublicKey, n logs.Name, file []byte) error
+	// List asks a member's node for its files.
+	List func(ctx context.Context, chain ledger.Chain, node ident.PublicKey, q logs.Query) (logs.Listing, error)
 
 	mu     sync.Mutex
 	vaults map[ident.CID]*state
@@ -43,6 +47,7 @@ type LogKeeper struct {
 // state is what is remembered of a vault while a commit may still change one of its logs.
 type state struct {
 	asking, handing pause
+	healing         pause
 	leaving         time.Time // when this process first found the node leaving
 	given           map[version]map[ident.PublicKey]bool
 }

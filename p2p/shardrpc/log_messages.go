@@ -100,6 +100,8 @@ type logsAnswer struct {
 	Freeing int64    `cbor:"freeing,omitempty"`
 	Failing bool     `cbor:"failing,omitempty"`
 	Parts   []uint64 `cbor:"parts"`
+
+	Abandoned uint64 `cbor:"abandoned,omitempty"`
 }
 
 type logFile struct {

@@ -93,6 +93,7 @@ func (h remoteLogs) List(ctx context.Context, q logs.Query) (l logs.Listing, err
 			return fmt.Errorf("%w: an empty page is not the last", rpc.ErrProtocol)
 		}
 		l = logs.Listing{Files: files, More: a.More, Fenced: a.Fenced, Silent: a.Silent, Room: a.Room, ForFreeing: a.Freeing, Failing: a.Failing}
+		l.Abandoned = a.Abandoned
 		return nil
 	})
 	return l, err

@@ -20,7 +20,7 @@ type LogSession interface {
 	ListLogs(ctx context.Context, q logs.Query) (logs.Listing, error)
 	ReadLog(ctx context.Context, n logs.Name, w io.Writer, offset, size int64) error
 	CloseLog(ctx context.Context, n logs.Name, c logs.Closing) error
-	// TakeLog stores a leaving node's file of size bytes, if its hash is the one that n.Copy names.
+	// TakeLog stores another node's file of size bytes, if its hash is the one that n.Copy names.
 	TakeLog(ctx context.Context, n logs.Name, size int64, r io.Reader) error
 }
 
@@ -135,6 +135,7 @@ func (v *visit) listLogs(ctx context.Context, x *rpc.Exchange, s LogSession, req
 	}
 	return x.Answer(logsAnswer{
 		More: l.More, Fenced: l.Fenced, Silent: l.Silent, Room: l.Room, Freeing: l.ForFreeing, Failing: l.Failing, Parts: []uint64{uint64(len(p))},
+		Abandoned: l.Abandoned,
 	}, p)
 }
 

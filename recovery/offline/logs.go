@@ -27,6 +27,7 @@ type logID struct {
 
 func (v *Vault) findLogs(ctx context.Context, reader *object.Reader) *openLogs {
 	l := &openLogs{v, reader, v.cfg.Disks.Logs(ctx, v.ID), map[logID][]disks.LogFile{}, map[logID][]ident.CID{}}
+	l.Files = slices.DeleteFunc(l.Files, func(f disks.LogFile) bool { return f.IsStatement() })
 	for _, f := range l.Files {
 		id := logID{f.Lane, f.Epoch, f.Number}
 		l.files[id] = append(l.files[id], f)

@@ -26,7 +26,8 @@ var (
 	ErrFenced = errors.New("another writer has taken over")
 	// ErrDiverged says that the file is shorter than the offset, has other bytes there, or was closed.
 	ErrDiverged = errors.New("the log here does not continue that way")
-	// ErrLeaving says that the node drains, has announced an absence or is no longer admitted, and takes no appends.
+	// ErrLeaving says that the node drains, has announced an absence, is no longer admitted or has abandoned the
+	// epoch, and takes no appends.
 	ErrLeaving = errors.New("the node is leaving")
 	// ErrNotFound says that the holder has no such file, or none so long.
 	ErrNotFound = errors.New("no such log")
@@ -67,6 +68,8 @@ type Listing struct {
 	Fenced uint64 // the highest epoch of the lane that has ended here
 	Silent int64  // milliseconds since the lane's writer last appended or asked; negative if it has not since the node started
 	Room   int64  // how many more bytes the lane could append now; only for a Writer
+
+	Abandoned uint64 // the highest epoch of the lane of which the node has, by its own choice, stopped taking appends
 
 	ForFreeing int64 // how many bytes beyond Room it could append to free space
 	Failing    bool  // a fault of the disk is why there is no Room; only for a Writer

@@ -18,3 +18,8 @@ func NewCommitNonce() (nonce [16]byte) {
 
 // IsCommitNonce reports whether a writer says that a shard is for a bucket commit. A writer need not say so.
 func IsCommitNonce(nonce [16]byte) bool { return bytes.HasPrefix(nonce[:], []byte(commitMark)) }
+
+// IsCommitSource reports whether a snapshot's source says that it is a bucket commit.
+//
+// SPEC: A bucket commit is an entry of kind `snapshot` whose `source` is the ASCII text `holdfast bucket1`.
+func IsCommitSource(source [16]byte) bool { return string(source[:]) == "holdfast bucket1" }

@@ -78,6 +78,10 @@ func (l *lane) append(ctx context.Context, r *request, p []byte) error {
 		_, err := l.write(e, nil)
 		return err
 	}
+	// SPEC: From then on it refuses all new bytes of that epoch (29), also after a restart.
+	if r.log.Epoch <= l.abandoned {
+		return logs.ErrLeaving
+	}
 	more := Load{1 - e.load().Files, end - e.size}
 	if err := r.admit(more); err != nil {
 		return err

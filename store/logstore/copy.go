@@ -16,11 +16,11 @@ import (
 	"holdfast/store/logs"
 )
 
-// Handover is a whole log that a leaving node gives to this one.
+// Handover is a whole log that another node gives to this one, or a statement.
 type Handover struct {
 	Name     logs.Name // with its Copy
 	Size     int64
-	Giver    ident.PublicKey // the node's operator
+	Giver    ident.PublicKey // the node's operator; of a statement, its signer's
 	Enrolled bool            // the lane is known to be that of a device
 }
 
@@ -38,6 +38,9 @@ func (s *Store) Has(vault ident.CID, n logs.Name) (has bool) {
 func (s *Store) Take(ctx context.Context, vault ident.CID, h Handover, r io.Reader) error {
 	l, err := s.ensureLane(laneID{vault, h.Name.Lane}, h.Enrolled)
 	if err != nil {
+		return err
+	}
+	if h.Giver, err = s.payer(ctx, l, h); err != nil {
 		return err
 	}
 	l.mu.Lock()

@@ -29,6 +29,8 @@ type lane struct {
 	fenced  uint64
 	guarded bool // this process has flushed the guard; see guard.go
 	rooted  bool // this process has flushed the folder and those above it; a killed one may not have
+
+	abandoned uint64 // the highest epoch that takes no new bytes; see Abandon
 }
 
 // entry is a log, or its stub. One of size 0 is neither, and is not kept.

@@ -21,7 +21,7 @@ func (s *Store) List(vault ident.CID, q logs.Query) logs.Listing {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	out.Fenced = l.fenced
+	out.Fenced, out.Abandoned = l.fenced, l.abandoned
 	from, _ := l.search(q.From)
 	for _, e := range l.entries[from:] {
 		if q.Uncovered && e.covered() {

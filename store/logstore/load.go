@@ -22,6 +22,7 @@ import (
 // It fails if a folder cannot be read: the node would otherwise deny logs and fences that it has.
 func Open(c Config) (*Store, error) {
 	s := &Store{config: c, limits: defaultLimits(), vaults: map[ident.CID]*vault{}, stubs: map[store.Key]int{}, heard: map[laneID]time.Time{}}
+	s.opened = s.stopwatch()
 	folders, err := os.ReadDir(c.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
@@ -110,6 +111,7 @@ func (l *lane) loadFile(f fs.DirEntry, found map[logs.Name]remains) error {
 		return l.remove(name)
 	}
 	l.fenced = max(l.fenced, parseNumber(fencePrefix, name))
+	l.abandoned = max(l.abandoned, parseNumber(abandonedPrefix, name))
 	return nil
 }
 

@@ -17,6 +17,8 @@ const (
 	orderPrefix = "order." // and the generation, in a vault's folder
 	tempPrefix  = "tmp."   // a copy that is arriving
 	separator   = "_"      // follows a log's name
+
+	abandonedPrefix = "abandoned." // and the epoch, in a lane's folder
 )
 
 // closing says that a shard here begins with all bytes of a log.

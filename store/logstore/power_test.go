@@ -157,6 +157,19 @@ func TestPowerCutKeepsFences(t *testing.T) {
 	s.cutEverywhere()
 }
 
+func TestPowerCutKeepsAnEpochAbandoned(t *testing.T) {
+	s := newStory(t)
+	s.grow(logNumber(1), 0, "record")
+	_, _, err := s.Abandon(theVault, s.Tails(theVault)[0])
+	must(t, err)
+	s.promises = append(s.promises, promise{s.disk.Now(), func() {
+		if err := s.add(logNumber(2), 0, "more"); !errors.Is(err, logs.ErrLeaving) {
+			t.Error("an append in an abandoned epoch:", err)
+		}
+	}})
+	s.cutEverywhere()
+}
+
 func TestPowerCutKeepsAHandedOverLog(t *testing.T) {
 	s, text := newStory(t), strings.Repeat("a copy", 300)
 	begun := s.disk.Now()

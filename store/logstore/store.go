@@ -49,6 +49,7 @@ type Store struct {
 	config  Config
 	limits  limits
 	buffers directio.Pool
+	opened  time.Time // by the Stopwatch
 
 	mu        sync.Mutex
 	vaults    map[ident.CID]*vault

@@ -46,6 +46,7 @@ type Node struct {
 	shards     map[shardID][]byte
 	nonces     map[shardID][16]byte
 	fenced     map[ident.PublicKey]uint64
+	abandoned  uint64 // the highest epoch, of any lane
 	heard      map[ident.PublicKey]time.Time
 	generation uint64
 }
@@ -133,6 +134,7 @@ func (n *Node) Wipe() {
 func (n *Node) wipe() {
 	n.files, n.shards, n.nonces = map[logs.Name]*file{}, map[shardID][]byte{}, map[shardID][16]byte{}
 	n.fenced, n.heard, n.generation = map[ident.PublicKey]uint64{}, map[ident.PublicKey]time.Time{}, 0
+	n.abandoned = 0
 }
 
 // Uncovered returns copies of the logs that no committed segment has.
@@ -146,6 +148,13 @@ func (n *Node) Uncovered() map[logs.Name][]byte {
 		}
 	}
 	return all
+}
+
+// Abandon lets the node refuse new bytes of the epochs up to one.
+func (n *Node) Abandon(epoch uint64) {
+	n.vault.mu.Lock()
+	defer n.vault.mu.Unlock()
+	n.abandoned = epoch
 }
 
 // Plant stores a log, as a handover does.
@@ -220,7 +229,7 @@ func (h holder) Append(ctx context.Context, name logs.Name, offset int64, p []by
 			return logs.ErrFenced
 		case offset > size || !bytes.HasPrefix(p, known) || grows && f.closed != nil:
 			return logs.ErrDiverged
-		case grows && h.mode == Leaving:
+		case grows && h.mode == Leaving, grows && name.Epoch <= h.abandoned:
 			return logs.ErrLeaving
 		case grows && h.mode == Full, grows && h.overflows(int64(len(p)-len(known))), int64(len(p)-len(known)) > h.room(logs.IsFreeing(ctx)):
 			return logs.ErrFull
@@ -251,7 +260,7 @@ func (h holder) Fence(ctx context.Context, lane ident.PublicKey, epoch uint64, o
 func (h holder) List(ctx context.Context, q logs.Query) (l logs.Listing, err error) {
 	err = h.call(ctx, "List", func() error {
 		lane := q.From.Lane
-		if l = (logs.Listing{Fenced: h.fenced[lane], Silent: -1}); !h.heard[lane].IsZero() {
+		if l = (logs.Listing{Fenced: h.fenced[lane], Abandoned: h.abandoned, Silent: -1}); !h.heard[lane].IsZero() {
 			l.Silent = time.Since(h.heard[lane]).Milliseconds()
 		}
 		if q.Writer && lane == h.client.Device.Public() {

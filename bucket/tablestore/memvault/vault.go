@@ -266,6 +266,7 @@ func (v *Vault) quorum() bool {
 func (c *Client) Sync(ctx context.Context) (s tablestore.Standing, err error) {
 	err = c.call(ctx, "Sync", func() error {
 		s = tablestore.Standing{Terms: c.vault.terms, Proven: c.vault.quorum()}
+		s.Quorum = (len(s.Members)+s.Faults)/2 + 1
 		for _, e := range c.vault.entries {
 			s.Commits = append(s.Commits, e.Commit)
 		}

@@ -76,6 +76,10 @@ func (g *Gateway) Do(method, path string, body []byte) []byte {
 // Stop ends the gateway as Ctrl-C does.
 func (g *Gateway) Stop() Result {
 	g.cancel()
-	g.shop.street.gateways = slices.DeleteFunc(g.shop.street.gateways, func(other *Gateway) bool { return other == g })
+	g.forget()
 	return <-g.ended
+}
+
+func (g *Gateway) forget() {
+	g.shop.street.gateways = slices.DeleteFunc(g.shop.street.gateways, func(other *Gateway) bool { return other == g })
 }

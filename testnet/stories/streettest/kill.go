@@ -27,6 +27,18 @@ func (s *Shop) KillWhen(isDue func() bool, command func(context.Context) Result)
 			return <-ended, false
 		}
 	}
+	return s.kill(cancel, ended), true
+}
+
+// Kill ends the gateway as kill -9 does.
+func (g *Gateway) Kill() {
+	synctest.Wait()
+	g.shop.kill(g.cancel, g.ended)
+	g.forget()
+}
+
+// kill cancels a command while the machine is cut off, and takes back what the command writes meanwhile.
+func (s *Shop) kill(cancel context.CancelFunc, ended <-chan Result) Result {
 	folders := []string{s.Home().Dir, s.Home().Cache}
 	for _, dir := range folders {
 		s.street.CopyTree(dir, dir+".killed")
@@ -39,7 +51,7 @@ func (s *Shop) KillWhen(isDue func() bool, command func(context.Context) Result)
 	}
 	s.Machine.Reset()
 	s.Machine.SetCut(false)
-	return r, true
+	return r
 }
 
 // CopyTree replaces a folder, whose files are all private.

@@ -19,7 +19,7 @@ import (
 	"holdfast/vault/replica/releases"
 )
 
-// MostUncommitted is how long writes may stay in open logs, where nothing audits or repairs them.
+// MostUncommitted is how long writes may stay in open logs, where nothing audits them.
 const MostUncommitted = 24 * time.Hour
 
 // State is what the ledger and the seats say of a vault's buckets. The seats' part is their claim.
@@ -155,7 +155,7 @@ func (s *State) Doubt() error {
 	return nil
 }
 
-// Margin is what the seats have of the open logs.
+// Margin is what the seats and the members have of the open logs.
 type Margin struct {
 	Logs, Lost    int // Lost have fewer than k rows
 	Rows, Missing int64
@@ -168,15 +168,10 @@ func (s *State) Without(gone map[ident.PublicKey]bool) (m Margin) {
 		return m
 	}
 	for _, l := range s.Open {
-		var proved []holdings.Row
-		for row, seat := range l.Seats {
-			if m.Rows++; l.Has[row] && !gone[seat.Node] {
-				proved = append(proved, holdings.Row{Node: seat.Node, Operator: seat.Operator})
-			} else {
-				m.Missing++
-			}
-		}
-		may := holdings.Withstands(proved, l.K)
+		proved, whole := rowsOf(l, gone)
+		m.Rows += int64(len(l.Seats))
+		m.Missing += int64(len(l.Seats) - len(proved))
+		may := max(holdings.Withstands(proved, l.K), whole-1)
 		if may < 0 {
 			m.Lost++
 		}
@@ -185,4 +180,33 @@ func (s *State) Without(gone map[ident.PublicKey]bool) (m Margin) {
 		}
 	}
 	return m
+}
+
+// rowsOf gives each row of a log that is left one holder: its seat, or else the keeper of a copy that has the fewest so
+// far. It also counts the members that have k rows each, and so the whole log.
+func rowsOf(l journal.OpenLog, gone map[ident.PublicKey]bool) (rows []holdings.Row, whole int) {
+	given, copies := map[ident.PublicKey]int{}, map[ident.PublicKey]int{} // by operator
+	give := func(to journal.Seat) {
+		given[to.Operator]++
+		rows = append(rows, holdings.Row{Node: to.Node, Operator: to.Operator})
+	}
+	var orphans [][]journal.Seat
+	for row, seat := range l.Seats {
+		keepers := slices.DeleteFunc(slices.Clone(l.CopiesOf(row)), func(m journal.Seat) bool { return gone[m.Node] })
+		for _, m := range keepers {
+			copies[m.Operator]++
+			if copies[m.Operator] == l.K {
+				whole++
+			}
+		}
+		if l.Has[row] && !gone[seat.Node] {
+			give(seat)
+		} else if len(keepers) > 0 {
+			orphans = append(orphans, keepers)
+		}
+	}
+	for _, keepers := range orphans {
+		give(slices.MinFunc(keepers, func(a, b journal.Seat) int { return given[a.Operator] - given[b.Operator] }))
+	}
+	return rows, whole
 }

@@ -73,3 +73,24 @@ func TestAMissedKeyIsNoDamage(t *testing.T) {
 		t.Errorf("a damaged chunk: %v", err)
 	}
 }
+
+func TestCopiesCountForTheMargin(t *testing.T) {
+	members := []journal.Seat{{Node: key(4), Operator: key(14)}, {Node: key(5), Operator: key(15)}, {Node: key(6), Operator: key(16)}}
+	for name, c := range map[string]struct {
+		has        []bool
+		copies     [][]journal.Seat
+		withstands int
+		alarm      Alarm
+	}{
+		"one seat is left, and no copy": {[]bool{true, false, false, false}, nil, -1, Thin},
+		"a seat has left":               {[]bool{true, true, true, false}, [][]journal.Seat{3: members}, 2, ""},
+		"all seats are gone":            {make([]bool, 4), [][]journal.Seat{members, members, members, members}, 2, ""},
+		"one member has all copies":     {make([]bool, 4), [][]journal.Seat{members[:1], members[:1], members[:1], members[:1]}, 0, Thin},
+	} {
+		s := uncommitted(c.has...)
+		s.Open[0].Copies = c.copies
+		if m := s.Without(nil); m.Withstands != c.withstands || s.Alarm() != c.alarm {
+			t.Errorf("%s: %+v, alarm %q", name, m, s.Alarm())
+		}
+	}
+}

@@ -60,7 +60,7 @@ func (l *Ledger) terms() (t tablestore.Terms, err error) {
 		Vault: l.vault, Charter: ch.Number, Owner: ch.Owner, Code: ch.Coded(), Faults: ch.Faults(), Admitted: slices.Clone(ch.Admitted),
 		Identities: slices.Clone(p.Identities), Keys: p.Keys,
 		Retention: ch.Terms().Retention, Strict: time.Duration(ch.StrictHolds) * time.Second,
-		LongPast: longpast.Of(l.rep.Chain()).On(),
+		LongPast: longpast.Of(l.rep.Chain()).On(), Quorum: ch.Quorum(),
 	}
 	var zones []string
 	for _, m := range ch.Members {
