@@ -12,6 +12,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"holdfast/internal/ident"
 )
 
 // Bounds on the addresses that one node may claim (docs/spec/format.md, node record).
@@ -128,6 +130,20 @@ func parseFull(addrs []string) ([]peer.AddrInfo, error) {
 func CheckAddress(addr string) error {
 	_, err := parseFull([]string{addr})
 	return err
+}
+
+// NodesAt returns the nodes to which complete addresses lead, each once. A damaged address leads to none.
+func NodesAt(addrs []string) (nodes []ident.PublicKey) {
+	for _, a := range addrs {
+		info, err := peer.AddrInfoFromString(a)
+		if err != nil {
+			continue
+		}
+		if key, err := keyOf(info.ID); err == nil && !slices.Contains(nodes, key) {
+			nodes = append(nodes, key)
+		}
+	}
+	return nodes
 }
 
 // parseListen reads the addresses to listen on.

@@ -153,7 +153,8 @@ func (h *Host) keepBook() {
 		}
 		for _, key := range h.readBook() {
 			_, known := h.nodes.get(key)
-			if p, err := peerOf(key); err == nil && (known || h.isNode()) && !h.admitted(p) {
+			isWanted := known || h.isNode() || len(h.Greeted()) == 0 // a client's own nodes may all have been replaced
+			if p, err := peerOf(key); err == nil && isWanted && !h.admitted(p) {
 				h.approach(p)
 			}
 		}

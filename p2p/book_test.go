@@ -56,6 +56,18 @@ func TestHostsShareTheBook(t *testing.T) {
 	}
 }
 
+// All nodes that a running client knows are gone, and another program has found a newcomer.
+func TestRunningClientTurnsToANewcomerInTheBook(t *testing.T) {
+	newcomer, book := cluster(t, 1)[0], new(memoryBook)
+	gone := JoinAddr(closedPort(t).String(), newKey(t).Public())
+	running := build(t, asClient(), withBook(book), withBootstrap(gone))
+	if running.Start(t.Context()) == nil {
+		t.Fatal("the old address answers")
+	}
+	start(t, asClient(), withBook(book), withBootstrap(newcomer.Addrs()...)).Close()
+	until(t, "the newcomer", func() bool { return running.admitted(newcomer.host.ID()) })
+}
+
 // A claim is no more after a restart than before. The guard is asked; nothing is dialled.
 func TestClaimsInTheBookStayClaims(t *testing.T) {
 	t.Parallel()

@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"holdfast/p2p/network/addressbook"
 	"holdfast/p2p/network/invitation"
 	"holdfast/p2p/network/pass"
+	"holdfast/vault/replica/lookup"
 )
 
 // Address is where a site's node is found.
@@ -110,11 +112,15 @@ type Mended struct {
 // neighbours is how many nodes Mend and ProveNeighbours greet at most, the first one among them.
 const neighbours = 16
 
-// ErrUnknownNode is the error of a line whose node the site has never heard of.
+// ErrUnknownNode is the error of a line whose node the site has never heard of, and no charter proves.
 var ErrUnknownNode = errors.New("this machine does not know the node in the line")
 
-// knows reports whether a node is in one of the site's books, its network list, its node.toml, or some other addresses.
-func (s Site) knows(node ident.PublicKey, addrs []string) bool {
+// knows reports whether a node is in one of the site's books, its network list, its node.toml, or its vaults' addresses.
+func (s Site) knows(node ident.PublicKey, vaults []keptVault) bool {
+	var addrs []string
+	for _, k := range vaults {
+		addrs = append(addrs, k.place.Bootstrap...)
+	}
 	config, _ := nodeconfig.ReadConfig(s.Dir) // what cannot be read names no node
 	if k, err := s.open(); err == nil {
 		if k.List != nil && slices.Contains(k.List.Nodes(), node) {
@@ -128,9 +134,11 @@ func (s Site) knows(node ident.PublicKey, addrs []string) bool {
 
 // Mend finds a node at the complete addresses of its line, and notes it in the address books of the user and of the
 // site's node. Vaults, guardians and what runs take it from there. Nothing is noted unless the node proves its key.
-// Nothing is dialled unless the site knows the node, or one of the addresses of its vaults names it.
-func (s Site) Mend(ctx context.Context, moved ident.PublicKey, addrs, ofVaults []string) (Mended, error) {
-	if !s.knows(moved, ofVaults) {
+// A node that the site does not know must also be proved by the charters of one of its vaults.
+func (s Site) Mend(ctx context.Context, v Vaults, moved ident.PublicKey, addrs []string) (Mended, error) {
+	vaults := v.all()
+	isKnown := s.knows(moved, vaults)
+	if !isKnown && len(vaults) == 0 {
 		return Mended{}, ErrUnknownNode
 	}
 	h, err := pass.Dial(ctx, "", addrs)
@@ -148,6 +156,15 @@ func (s Site) Mend(ctx context.Context, moved ident.PublicKey, addrs, ofVaults [
 	}
 	if m.Operator == "" {
 		return m, fmt.Errorf("the node in the line is %w: only its relay answers", p2p.ErrUnreachable)
+	}
+	proved, err := s.meetInAll(ctx, v, m.Network, moved, addrs)
+	switch {
+	case errors.Is(err, lookup.ErrTwoChains):
+		return m, err
+	case !isKnown && !proved:
+		return m, cmp.Or(err, fmt.Errorf("%w, and the rules of its vaults do not name it", ErrUnknownNode))
+	case err != nil:
+		v.Options.WithDefaults().Warn(err.Error())
 	}
 	if err := linkguard.MkdirAll(s.Home, 0o700); err != nil {
 		return m, err

@@ -20,6 +20,7 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/poll"
 	"holdfast/vault/local"
+	"holdfast/vault/local/statefile"
 	"holdfast/vault/replica/history"
 	"holdfast/vault/replica/lookup"
 )
@@ -63,6 +64,16 @@ func KnownCharters(h local.Home, p local.Profile) (ledger.Chain, error) {
 	return readChain(h.CacheDir(first.ID()), p.Charter)
 }
 
+// VerifiedBy returns what a device has verified of its vault's charters. It asks no node.
+func VerifiedBy(h local.Home, p local.Profile) (lookup.Verified, error) {
+	chain, err := KnownCharters(h, p)
+	if err != nil {
+		return lookup.Verified{}, err
+	}
+	heads, _ := readRemembered(statefile.Heads.In(h.VaultDir(p.Name))) // Sync reports an unusable file
+	return lookup.Verified{Chain: chain, Seen: heads.entry(chain.Current().Owner)}, nil
+}
+
 // keepChain writes the newest charters to the cache. A failure costs a download later.
 func keepChain(dir string, chain ledger.Chain, known int) {
 	if linkguard.MkdirAll(filepath.Join(dir, charterName), 0o700) != nil {
@@ -87,23 +98,33 @@ func moved(err error) bool {
 	return false
 }
 
-// followNodes goes over to the newest charter that some nodes prove, step by step: a run that is
-// interrupted keeps what it has verified.
+// followNodes goes over to the newest charter that some nodes prove.
 func (rep *Replica) followNodes(ctx context.Context, nodes []ident.PublicKey, limit time.Duration) error {
-	f := lookup.Follower(rep.LedgerClient, nodes, limit)
-	f.Keep = func(chain ledger.Chain) error { return rep.grow(ctx, ledgerrpc.Unforgeable(chain, rep.chain.Len())) }
+	return rep.followWith(ctx, lookup.Follower(rep.LedgerClient, nodes, limit), rep.grow)
+}
+
+// followWith hands the chains that a follower finds to take, step by step: a run that is interrupted keeps what it
+// has verified. A charter that a former quorum could have forged is handed over only after settle.
+func (rep *Replica) followWith(ctx context.Context, f ledgerrpc.Follower, take func(context.Context, ledger.Chain) error) error {
+	f.Keep = func(chain ledger.Chain) error { return take(ctx, ledgerrpc.Unforgeable(chain, rep.chain.Len())) }
 	f.Missed = rep.miss
 	chain, err := f.Follow(ctx, rep.chain)
 	if err != nil || chain.Len() == rep.chain.Len() {
 		return err
 	}
-	// These nodes may be a former quorum, so others are asked before the machine binds itself to their chain.
-	others, _ := lookup.WhoMayKnow(ctx, rep.Host, rep.vault) // those that have answered are among them
-	choice := lookup.Choice{Client: rep.LedgerClient, Nodes: others, Seen: rep.rememberedHeads().entry(rep.charter.Owner), Options: rep.Options}
-	if chain, err = choice.Settle(ctx, chain, rep.chain.Len()); err != nil {
+	if chain, err = rep.settle(ctx, chain); err != nil {
 		return err
 	}
-	return rep.grow(ctx, chain)
+	return take(ctx, chain)
+}
+
+// settle returns a longer chain, or the true one among its rivals. It may fail with lookup.ErrTwoChains.
+//
+// SPEC: Before a reader takes such a charter, it asks every node that may know the vault where their chains part.
+func (rep *Replica) settle(ctx context.Context, chain ledger.Chain) (ledger.Chain, error) {
+	others, _ := lookup.WhoMayKnow(ctx, rep.Host, rep.vault) // those that have answered are among them
+	choice := lookup.Choice{Client: rep.LedgerClient, Nodes: others, Seen: rep.rememberedHeads().entry(rep.charter.Owner), Options: rep.Options}
+	return choice.Settle(ctx, chain, rep.chain.Len())
 }
 
 // grow goes over to a chain that begins with the known one, if it is longer.

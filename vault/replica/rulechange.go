@@ -110,18 +110,14 @@ func (rep *Replica) memberFollower() ledgerrpc.Follower {
 // followMembers goes over to the newest charter that the members prove. It stops with ErrOutrun before one that makes an
 // entry of the history void: the run may build on that, and the index would have to be replaced.
 func (rep *Replica) followMembers(ctx context.Context) error {
-	f := rep.memberFollower()
-	f.Missed = rep.miss
-	f.Keep = func(chain ledger.Chain) error {
+	return rep.followWith(ctx, rep.memberFollower(), func(ctx context.Context, chain ledger.Chain) error {
 		for lane := range rep.History.Lanes {
 			if head, ok := rep.History.Head(lane); ok && chain.Stands(head.Entry, head.CID) != nil {
 				return fmt.Errorf("%w: an entry of lane %s is void", ErrOutrun, lane.Short())
 			}
 		}
-		return rep.setChain(ctx, chain)
-	}
-	_, err := f.Follow(ctx, rep.chain)
-	return err
+		return rep.grow(ctx, chain)
+	})
 }
 
 // pullStarts fetches the owner's lane and this device's, as far as the charter in force takes them for granted.

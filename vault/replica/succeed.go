@@ -64,10 +64,18 @@ func (rep *Replica) succeed(ctx context.Context, link ledger.Link) error {
 	if err != nil {
 		return err
 	}
+	// A former quorum can certify and acknowledge a mandate of its own.
+	if e, _ := ledger.VerifyEntry(link.Entry); e.Kind == ledger.KindMandate { // Append has verified it
+		if chain, err = rep.settle(ctx, chain); err != nil {
+			return err
+		}
+	}
 	if err := rep.setChain(ctx, chain); err != nil {
 		return err
 	}
-	rep.Driver().Tell(ctx, driver.Union(before.Members, rep.charter.Members), link)
+	if _, isTaken := rep.succession(link.Entry.CID()); isTaken {
+		rep.Driver().Tell(ctx, driver.Union(before.Members, rep.charter.Members), link)
+	}
 	return nil
 }
 

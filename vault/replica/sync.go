@@ -15,6 +15,7 @@ import (
 	"holdfast/p2p/denial"
 	"holdfast/p2p/poll"
 	"holdfast/vault/replica/history"
+	"holdfast/vault/replica/lookup"
 )
 
 // AskHeads asks all members of the newest charter for their heads with a fresh nonce.
@@ -126,6 +127,9 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 		return st, err
 	}
 	done, err := rep.completeCharter(ctx)
+	if errors.Is(err, lookup.ErrTwoChains) {
+		return st, err
+	}
 	if err != nil {
 		rep.Warn("a change of the rules is under way and could not be completed: %v", err)
 	}

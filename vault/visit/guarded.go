@@ -19,8 +19,10 @@ func OpenGuarded(ctx context.Context, l lookup.Lookup, store guardian.Store) (*V
 	if err != nil {
 		return nil, err
 	}
-	if err := store.Refresh(v.Place()); err != nil {
-		v.warn("cannot save the vault's current addresses: " + err.Error())
+	if !v.outdated { // otherwise the members may be those of a forged chain
+		if err := store.Refresh(v.Place()); err != nil {
+			v.warn("cannot save the vault's current addresses: " + err.Error())
+		}
 	}
 	for _, path := range g.Keys {
 		// A key may be on a drive that is not plugged in. The facts then say what is unknown.

@@ -284,6 +284,6 @@ func hintRenewCertificates() remedy.Remedy {
 func IsLost(err error) bool { return errors.Is(err, object.ErrLost) }
 
 func hintNoNode() remedy.Remedy {
-	return remedy.Stepf("check this machine's connection, and that the nodes are up; if one has a new address, ask its operator for a line, and run: %v",
+	return remedy.Stepf("check this machine's connection, and that the nodes are up; if they have moved or were replaced, ask an operator for a line, and run: %v",
 		remedy.Command{"network", "mend", "LINE"})
 }

@@ -21,8 +21,6 @@ import (
 	"holdfast/node/nodehost"
 	"holdfast/p2p"
 	"holdfast/p2p/network/invitation"
-	"holdfast/vault/guardian"
-	"holdfast/vault/local"
 )
 
 func networkMend(a *cli.App) *cobra.Command {
@@ -31,7 +29,8 @@ func networkMend(a *cli.App) *cobra.Command {
 		Use: "mend LINE", Short: "tell this machine the new address of a node", Args: cobra.ArbitraryArgs,
 		Long: "LINE is what holdfast node address has printed on the node that has moved, a file that holds it, or -\n" +
 			"for standard input. Paste it once on each machine. Its node, its vaults and its guardian then use the\n" +
-			"new address, without a restart. The address is taken only if that node answers there.",
+			"new address, without a restart. The address is taken only if that node answers there.\n" +
+			"A node that this machine has never met is taken if the signed rules of one of its vaults name it.",
 		Example: "  holdfast network mend hfinv1...",
 		RunE: func(c *cobra.Command, args []string) error {
 			s, err := siteOf(dir)
@@ -49,7 +48,11 @@ func networkMend(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			m, err := s.Mend(c.Context(), ident.PublicKey(e.Contents[:len(ident.PublicKey{})]), addrs, vaultAddrs(s.Home))
+			home, err := cli.Home()
+			if err != nil {
+				return err
+			}
+			m, err := s.Mend(c.Context(), site.Vaults{Home: home, Options: a.Options()}, ident.PublicKey(e.Contents[:len(ident.PublicKey{})]), addrs)
 			if stranger := errors.Is(err, site.ErrUnknownNode); err == nil || stranger {
 				if theirs, ok := mendSudoUser(c.Context(), a, e); ok && stranger {
 					m, err = site.Mended(theirs), nil
@@ -57,7 +60,7 @@ func networkMend(a *cli.App) *cobra.Command {
 			}
 			if errors.Is(err, site.ErrUnknownNode) {
 				return exit.WithRemedy(err, exit.NoVault,
-					remedy.Stepf("%son a new machine, run: %v", prose.Mark(nodehost.Installed() && os.Geteuid() != 0,
+					remedy.Stepf("%sask for the line of an operator that stores your vault; on a new machine, run: %v", prose.Mark(nodehost.Installed() && os.Geteuid() != 0,
 						"for the package's node, run the command with sudo; "), remedy.Command{"recover", "--bootstrap", "LINE"}))
 			}
 			if errors.Is(err, p2p.ErrUnreachable) {
@@ -73,21 +76,6 @@ func networkMend(a *cli.App) *cobra.Command {
 	}
 	thisnode.DirFlag(c, &dir)
 	return c
-}
-
-// vaultAddrs returns the addresses in a home's profiles and guarded vaults. What cannot be read adds none.
-func vaultAddrs(home string) (all []string) {
-	h := local.Home{Dir: home}
-	names, _ := h.Names()
-	for _, name := range names {
-		p, _ := h.Load(name)
-		all = append(all, p.Bootstrap...)
-	}
-	guarded, _ := guardian.StoreIn(home).List()
-	for _, g := range guarded {
-		all = append(all, g.Bootstrap...)
-	}
-	return all
 }
 
 // mendSudoUser repeats the command as the user who has typed sudo, so that root opens none of that user's files.

@@ -96,7 +96,7 @@ func (s *statusCommand) run(ctx context.Context) error {
 		return exit.WithRemedy(fmt.Errorf("no node of network %s answers, so this list may be out of date", l.List.Name()), exit.Network,
 			remedy.Stepf("check this machine's connection"),
 			remedy.Stepf("see %v", remedy.Command{"node", "status"}).When("if it has a node"),
-			remedy.Stepf("paste its line into %v", remedy.Command{"network", "mend"}).When("if a node has a new address"))
+			remedy.Stepf("paste its line into %v", remedy.Command{"network", "mend"}).When("if a node has a new address, or has replaced the others"))
 	}
 	if l.Entrance != "" {
 		s.Say("%s; %v", health.EntranceText(l.Entrance), health.HintHostName())

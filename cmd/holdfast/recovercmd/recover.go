@@ -1,6 +1,7 @@
 package recovercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -153,6 +154,9 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		return err
 	}
 	got, err := claimNamed(ctx, a, h, claim)
+	if errors.Is(err, local.ErrExists) && len(f.bootstrap) > 0 { // the device that is here may lack only the address
+		err = cmp.Or(access.MeetBootstrap(ctx, a, h, cmp.Or(claim.Name, claim.Kit.Name), claim.Bootstrap), err)
+	}
 	if err != nil {
 		return access.WithBootstrapHint(f.withStoreHint(err, claim.Kit))
 	}

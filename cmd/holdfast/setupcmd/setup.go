@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/app/setup"
+	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/fromcopy"
@@ -109,7 +110,7 @@ func (f *flags) define(fl *pflag.FlagSet, r *setup.Request) {
 	fl.StringArrayVar(&r.Exclude, "exclude", nil, "leave out this `pattern`: *.tmp anywhere, /srv/tmp from the root; can be repeated")
 	fl.StringVar(&r.IgnoreFile, "ignore-file", "", "in each folder, leave out what the file of this `name` lists, by git's rules")
 	fl.StringVar(&r.Name, "name", "", "name of the vault (default: after the first PATH, or the kit's)")
-	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file with one address per line")
+	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network, or if the vault's nodes were replaced: address or line of a node, or a file of them")
 	f.defineVault(fl, r)
 	f.defineTimes(fl, r)
 	f.offsite.define(fl)
@@ -197,6 +198,11 @@ func (s *installer) run(ctx context.Context, paths []string) error {
 	}
 	if err := s.session.findVault(ctx); err != nil {
 		return err
+	}
+	if s.plan.Start == setup.StartExisting && s.session.given("bootstrap") && !s.session.timers.Dry {
+		if err := access.MeetBootstrap(ctx, s.session.App, s.plan.Home, s.plan.Name, s.plan.Addrs); err != nil {
+			return err
+		}
 	}
 	if s.plan.Start == setup.StartNew && s.session.savedKeys != "" {
 		return exit.WithRemedy(errors.New("--saved-keys needs a vault that exists"), exit.Usage,

@@ -1,6 +1,7 @@
 package vaultcmd
 
 import (
+	"cmp"
 	"context"
 
 	"holdfast/cmd/holdfast/access"
@@ -47,6 +48,9 @@ func claimWith(a *cli.App, kit local.Kit, rights ledger.Rights, args, bootstrap 
 func runClaim(ctx context.Context, a *cli.App, c devices.ClaimOptions, messageType string) error {
 	h, err := cli.Home()
 	if err != nil {
+		return err
+	}
+	if err := access.MeetBootstrap(ctx, a, h, cmp.Or(c.Name, c.Kit.Name), c.Bootstrap); err != nil {
 		return err
 	}
 	got, err := access.KitPointer(a).Claim(ctx, h, c)

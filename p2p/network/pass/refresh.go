@@ -1,6 +1,7 @@
 package pass
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -89,6 +90,22 @@ func (n *Network) Refresh(ctx context.Context, h *p2p.Host) (network.Round, erro
 		return round, n.whyNoList(ctx, h)
 	}
 	return round, n.saveList()
+}
+
+// LearnFrom adds the records of the nodes at some addresses to the list, and saves it. Refresh asks only the nodes of
+// the list, which may all be gone. Each record is signed by a participant, so the sender can add none of its own.
+func (n *Network) LearnFrom(ctx context.Context, addrs []string) error {
+	h, err := Dial(ctx, n.Name, addrs)
+	if err != nil {
+		return err
+	}
+	defer h.Close()
+	theirs := n.fetch(ctx, networkrpc.Over(h), h.Greeted())
+	if theirs == nil {
+		return errors.New("the node shows no list of this machine's network")
+	}
+	n.List, _ = cmp.Or(n.List, theirs).With(theirs.Records()...) // they are verified, so only room can lack
+	return n.saveList()
 }
 
 // fetch returns this network's list from any of some nodes, without their removals.

@@ -89,14 +89,7 @@ func (f Finder) Chain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (l
 // Newest is Chain, and also reports whether a further charter was proved and has not arrived, or
 // the newest has a rival. It may fail with ErrTwoChains.
 func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (_ ledger.Chain, outdated bool, _ error) {
-	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
-		return m.Short().Charters(ctx, vault)
-	})
-	first, err := f.first(ctx, vault, found)
-	if err != nil {
-		return ledger.Chain{}, false, err
-	}
-	chain, err := ledger.NewChain(first)
+	chain, err := f.firstChain(ctx, vault, nodes)
 	if err != nil {
 		return ledger.Chain{}, false, err
 	}
@@ -118,6 +111,18 @@ func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (
 	}
 	chain, disputed := follower.Longest(ctx, chain)
 	return chain, disputed, nil
+}
+
+// firstChain returns the chain that has only a vault's first charter.
+func (f Finder) firstChain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (ledger.Chain, error) {
+	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
+		return m.Short().Charters(ctx, vault)
+	})
+	first, err := f.first(ctx, vault, found)
+	if err != nil {
+		return ledger.Chain{}, err
+	}
+	return ledger.NewChain(first)
 }
 
 // AskNodes asks all nodes at once. Beside is as in poll.Wait.
