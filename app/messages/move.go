@@ -60,7 +60,7 @@ type LockedVersion struct {
 type MoveVault struct {
 	NewVault
 	StrictHolds int64 `json:"strict_holds_seconds"` // the longest strict hold that the new vault allows
-	Guarded     bool  `json:"guarded_membership"`   // guardians must approve each new operator
+	Guarded     bool  `json:"guarded_membership"`   // guardians must approve each operator that the kit brings in
 }
 
 // MessageType implements Message.

@@ -38,7 +38,7 @@ func StrictHoldsText(c ledger.Charter) string {
 
 func approvalText(c ledger.Charter) string {
 	if c.GuardedMembers {
-		return "new operators need the guardians' approval"
+		return "operators that the kit brings in need the guardians' approval"
 	}
 	return "new operators need no approval"
 }

@@ -191,7 +191,7 @@ func (m *mover) showRules(limit time.Duration, guarded bool) {
 		m.session.line("  but %s", situation.KitSkips(limit > 0))
 	}
 	if guarded {
-		m.session.line("  the guardians approve every new operator")
+		m.session.line("  the guardians approve every operator that the kit brings in")
 	}
 	m.session.say("%s", ruleflags.LongPastText(m.session.longPast()))
 	m.session.sayTrust()

@@ -110,24 +110,25 @@ func (s *session) kitStep() {
 
 // guardStep has the guardians approve new operators, once there are guardians.
 func (s *session) guardStep(ctx context.Context, v *vault.Session) {
-	const goal = "The guardians do not approve new operators yet"
+	const goal = "The guardians do not yet approve the operators that the kit brings in"
 	words, c := s.plan.Words, v.Replica.Charter()
 	if words == nil {
 		words = s.plan.Written.Kit
 	}
+	byOperators := prose.Mark(c.Follows(), " The operators admit newcomers without them.")
 	switch {
 	case len(c.Guardians) == 0:
 		s.step("guardians", stateSkipped, "The vault has no guardians.")
 	case c.GuardedMembers:
-		s.step("guardians", statePresent, "The guardians approve every new operator.")
+		s.step("guardians", statePresent, "The guardians approve every operator that the kit brings in.%s", byOperators)
 	case words == nil:
 		s.step("guardians", stateSkipped, "%s.", goal)
-		s.todo("guard", "To have the guardians approve new operators, run setup again with --phrase-file KIT.")
+		s.todo("guard", "To have the guardians approve the operators that the kit brings in, run setup again with --phrase-file KIT.")
 	default:
 		if err := setup.GuardOperators(ctx, v, *words); err != nil {
 			s.failed("guardians", goal, err)
 			return
 		}
-		s.step("guardians", stateDone, "From now on the guardians approve every new operator.")
+		s.step("guardians", stateDone, "From now on the guardians approve every operator that the kit brings in.%s", byOperators)
 	}
 }

@@ -81,7 +81,7 @@ type vaultMessage struct {
 
 	Version        int64 `json:"charter_version"`
 	StrictHolds    int64 `json:"strict_holds_seconds"` // the longest strict hold; 0 if none is allowed
-	GuardedMembers bool  `json:"guarded_membership"`   // guardians must approve each new operator
+	GuardedMembers bool  `json:"guarded_membership"`   // guardians must approve each operator that the kit brings in
 
 	LongPast longpast.Rule `json:"long_past"` // how many monthly and yearly snapshots are held
 

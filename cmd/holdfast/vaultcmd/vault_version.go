@@ -21,7 +21,7 @@ import (
 
 const (
 	strictHoldsHelp = "how far ahead a strict hold may end, such as 10y; at most 30y"
-	guardedHelp     = "require the guardians' approval for each new member or admitted operator"
+	guardedHelp     = "require the guardians' approval for each operator that the kit brings in, but not for those that a quorum of operators admits"
 )
 
 // versionHint adds the next step to the errors of a charter's version.

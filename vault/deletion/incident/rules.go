@@ -47,7 +47,7 @@ func laterRules(c ledger.Charter) []string {
 		strict = fmt.Sprintf("A strict hold, which forbids any deletion, may last up to %s.", span(c.StrictHolds))
 	}
 	if c.GuardedMembers {
-		members = "Each new member or operator needs the guardians’ approval."
+		members = "Each member or operator that the kit brings in needs the guardians’ approval."
 	}
 	rules := []string{"Backups can be held, so that they do not expire.", strict, members}
 	if c.Follows() {
