@@ -17,7 +17,8 @@ const admissionPath = "/admissions"
 
 // admissionQuestion asks for a server, or without one for the overview.
 type admissionQuestion struct {
-	Find string `json:"find,omitempty"`
+	Find        string `json:"find,omitempty"`
+	Fingerprint string `json:"fingerprint,omitempty"`
 }
 
 type admissionAnswer struct {
@@ -30,15 +31,18 @@ type Found struct {
 	Server ledger.Server `cbor:"server"`
 	// HadAnother says that its name or its operator has had another server, so that a person must compare the fingerprint.
 	HadAnother bool `cbor:"another,omitempty"`
+	// Outdated says that this operator has admitted it, and that a vault has replaced it since.
+	Outdated bool `cbor:"outdated,omitempty"`
 }
 
 // FindServer has the node that runs in dir greet another, and returns that one's server. Ref names a participant
-// as for network.List.Find, or is the key of an operator or a node.
-func FindServer(ctx context.Context, dir, ref string) (Found, error) {
+// as for network.List.Find, or is the key of an operator or a node. A fingerprint, which may be empty, chooses among
+// an operator's servers; the caller still has to compare it.
+func FindServer(ctx context.Context, dir, ref, fingerprint string) (Found, error) {
 	if ref == "" {
 		return Found{}, fmt.Errorf("find a server: %w", admission.ErrNoServer)
 	}
-	a, err := askAdmissions(ctx, dir, admissionQuestion{Find: ref})
+	a, err := askAdmissions(ctx, dir, admissionQuestion{Find: ref, Fingerprint: fingerprint})
 	return a.Found, err
 }
 
@@ -83,7 +87,7 @@ func (n *Node) answerAdmissions(ctx context.Context, q admissionQuestion) ([]byt
 	if q.Find == "" {
 		return wire.Encode(admissionAnswer{Overview: n.viewAdmissions(ctx)})
 	}
-	found, err := n.findServer(ctx, q.Find)
+	found, err := n.findServer(ctx, q.Find, q.Fingerprint)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ import (
 const admissionWait = 5 * time.Second
 
 // findServer returns the server that a person means.
-func (n *Node) findServer(ctx context.Context, ref string) (Found, error) {
+func (n *Node) findServer(ctx context.Context, ref, fingerprint string) (Found, error) {
 	ctx, cancel := context.WithTimeout(ctx, roundWait)
 	defer cancel()
 	key, listed, err := n.resolve(ctx, ref)
@@ -36,14 +36,32 @@ func (n *Node) findServer(ctx context.Context, ref string) (Found, error) {
 		return Found{}, admission.ErrOwn
 	}
 	servers := n.serversOf(ctx, key, listed)
-	switch {
-	case len(servers) == 0:
-		return Found{}, fmt.Errorf("%q: %w", ref, admission.ErrNoServer)
-	case len(servers) > 1:
-		return Found{}, fmt.Errorf("%q: %w; name one by its key, such as %s", ref, admission.ErrSeveral, servers[0].Node)
+	s, err := n.chooseServer(ctx, servers, fingerprint)
+	if err != nil {
+		return Found{}, fmt.Errorf("%q: %w", ref, err)
 	}
-	another, err := n.hadAnother(ctx, servers[0])
-	return Found{Server: servers[0], HadAnother: another}, err
+	another, err := n.hadAnother(ctx, s)
+	_, isAdmitted := n.admissions().Admits(s)
+	_, isCurrent := n.currentAdmissions(ctx).Admits(s)
+	return Found{Server: s, HadAnother: another, Outdated: isAdmitted && !isCurrent}, err
+}
+
+// chooseServer returns the one of an operator's servers that has a fingerprint, or without that the one that waits for
+// admission. If none has the fingerprint, it returns any, and the command says what is wrong.
+func (n *Node) chooseServer(ctx context.Context, servers []ledger.Server, fingerprint string) (ledger.Server, error) {
+	if len(servers) == 0 {
+		return ledger.Server{}, admission.ErrNoServer
+	}
+	if len(servers) == 1 || fingerprint != "" {
+		i := slices.IndexFunc(servers, func(s ledger.Server) bool { return admission.SameFingerprint(s.Fingerprint(), fingerprint) })
+		return servers[max(i, 0)], nil
+	}
+	w, _ := n.viewAdmissions(ctx).Of(servers[0].Operator)
+	i := slices.IndexFunc(servers, w.Server.Same)
+	if i < 0 {
+		return ledger.Server{}, admission.ErrSeveral
+	}
+	return servers[i], nil
 }
 
 // resolve returns the key of an operator or a node, and the operator's nodes in the list of a closed network.
@@ -132,7 +150,7 @@ func (n *Node) hadAnother(ctx context.Context, s ledger.Server) (bool, error) {
 		if o.Certified.IsZero() { // a charter before version 3 names only the node
 			o.Certified = s.Certified
 		}
-		return related && !o.Same(s)
+		return related && !o.Same(s) && !admission.IsStandIn(o)
 	}
 	had := slices.ContainsFunc(known, differs)
 	err = n.eachChain(ctx, func(chain ledger.Chain) {
@@ -147,7 +165,8 @@ func (n *Node) hadAnother(ctx context.Context, s ledger.Server) (bool, error) {
 func (n *Node) viewAdmissions(ctx context.Context) admission.Overview {
 	ctx, cancel := context.WithTimeout(ctx, roundWait)
 	defer cancel()
-	own := admission.Report{Server: n.keys.Cert.Server(), Admissions: n.toldAdmissions(ctx, true), Due: n.successions.Due(ident.CID{})}
+	cert, _ := n.policy.SignedCertificate() // its zone may have changed since the start
+	own := admission.Report{Server: cert.Server(), Leaves: n.leaving(), Admissions: n.toldAdmissions(ctx, true), Due: n.successions.Due(ident.CID{})}
 	reports := append(admission.Ask(ctx, n.host, n.nodesToAsk(own), admissionWait), own)
 	var newcomers []ledger.Server
 	for _, r := range reports {
@@ -204,15 +223,24 @@ func (n *Node) removedOperators() (keys []ident.PublicKey) {
 	return keys
 }
 
-// toldAdmissions returns the operator's decisions, and with circles those of the vaults in which this node votes.
+// toldAdmissions returns the operator's decisions. With circles they are for people: it adds the vaults in which this
+// node votes, and leaves out the admissions that have to be typed again.
 func (n *Node) toldAdmissions(ctx context.Context, circles bool) followrpc.Admissions {
-	told := n.admissions().Told()
-	if circles {
-		all := admission.Circles{Removed: n.removedOperators(), Now: n.now()}
-		_ = n.eachChain(ctx, all.Add) // a volume that is away knows of no vault
-		told.Circles = all.Largest()
+	if !circles {
+		return n.admissions().Told()
 	}
+	told := n.currentAdmissions(ctx).Told()
+	all := admission.Circles{Removed: n.removedOperators(), Now: n.now()}
+	_ = n.eachChain(ctx, all.Add) // a volume that is away knows of no vault
+	told.Circles = all.Largest()
 	return told
+}
+
+// currentAdmissions returns the book without the admissions that are outdated in some vault.
+func (n *Node) currentAdmissions(ctx context.Context) admission.Book {
+	book := n.admissions()
+	_ = n.eachChain(ctx, func(chain ledger.Chain) { book = book.Current(chain) }) // a volume that is away knows of no vault
+	return book
 }
 
 // noteRemoval records the operator's own vote as an expulsion. Votes that the node adds by itself are none.

@@ -16,7 +16,7 @@ func (s *Server) admissionRows(v participantsView) (rows []concern) {
 		if w.Lacking == 0 {
 			continue
 		}
-		row := concern{Tone: still, Text: say("admission_missing", "name", w.Server.Name, "n", w.Needed, "names", operatorNames(w.Missing))}
+		row := concern{Tone: still, Text: sayWaiting(w)}
 		switch {
 		case w.Server.Operator == v.Server.Operator:
 			row.Next = say("admission_own", "fingerprint", w.Server.Fingerprint())
@@ -41,6 +41,18 @@ func (s *Server) admissionRows(v participantsView) (rows []concern) {
 	return rows
 }
 
+func sayWaiting(w admission.Waiting) phrase {
+	names := operatorNames(w.Missing)
+	switch w.Purpose {
+	case admission.ToChangeZone:
+		return say("admission_zone", "name", w.Server.Name, "zone", w.Server.Zone, "names", names)
+	case admission.ToVote:
+		return say("admission_vote", "name", w.Server.Name, "names", names)
+	default:
+		return say("admission_missing", "name", w.Server.Name, "n", w.Needed, "names", names)
+	}
+}
+
 func operatorNames(list []admission.Operator) (names []string) {
 	for _, op := range list {
 		names = append(names, op.Name)
@@ -59,7 +71,8 @@ func admitForm(o *order) form {
 		if w.Awaits(known.Server.Operator) {
 			fingerprint := w.Server.Fingerprint()
 			servers.Options = append(servers.Options, option{
-				Value: w.Server.Node.String() + " " + fingerprint, Label: say("as_is", "text", w.Server.Name), About: say("admit_fingerprint", "fingerprint", fingerprint),
+				Value: w.Server.Node.String() + " " + fingerprint, Label: say("as_is", "text", w.Server.Name),
+				About: say("admit_fingerprint", "fingerprint", fingerprint, "zone", w.Server.Zone),
 			})
 		}
 	}
@@ -95,7 +108,7 @@ func unadmitForm(o *order) form {
 	servers := input{Kind: inputOne, Name: "server", Label: say("admit_server")}
 	for _, a := range book.Admitted {
 		servers.Options = append(servers.Options, option{
-			Value: a.Operator.String(), Label: say("as_is", "text", a.Name), About: say("admit_fingerprint", "fingerprint", a.Fingerprint()),
+			Value: a.Operator.String(), Label: say("as_is", "text", a.Name), About: say("admit_fingerprint", "fingerprint", a.Fingerprint(), "zone", a.Zone),
 		})
 	}
 	return form{Fields: []input{servers}}

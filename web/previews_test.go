@@ -37,7 +37,7 @@ func TestResumingSaysThatTheRulesChange(t *testing.T) {
 	f.facts.Unguarded = true
 	m, page := newMachine(t, []string{"shop"}, f).standIn("").serve(), "vault/shop/do/resume?run=1"
 	m.until(page, `name="paths"`)
-	m.step(page, url.Values{"paths": {t.TempDir()}, "offer": {"1"}}, "the guardians approve every new operator")
+	m.step(page, url.Values{"paths": {t.TempDir()}, "offer": {"1"}}, "the guardians approve every operator that the kit brings in")
 }
 
 func TestResumingGoesOnIfTheOldMachineIsRevokedAlready(t *testing.T) {

@@ -33,6 +33,7 @@ func (m Entered) MessageType() string { return m.Type }
 
 type EnteredNode struct {
 	Dir         string   `json:"dir"`                    // the node's folder
+	Fingerprint string   `json:"server_fingerprint"`     // which operators compare before they admit it
 	Offered     int64    `json:"offered"`                // bytes
 	OperatorKey string   `json:"operator_key,omitempty"` // the file, unless it has been put away
 	Service     string   `json:"service,omitempty"`      // the name of its service

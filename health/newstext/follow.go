@@ -6,6 +6,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
+	"holdfast/node/admission"
 )
 
 // followChanges lists another consent, the new candidates and servers, and the changes of whom the owner declines.
@@ -18,6 +19,10 @@ func followChanges(before, after ledger.Charter) (all []string) {
 		_, voted := before.Member(s.Operator)
 		isNew := !stays && !voted
 		switch {
+		case admission.IsStandIn(s) && was != s:
+			all = append(all, visible.Name(s.Name)+" is moving to another site")
+		case was == admission.StandIn(s) && was != s:
+			all = append(all, visible.Name(s.Name)+" is at another site")
 		case stays && !was.Same(s):
 			all = append(all, visible.Name(s.Name)+" has another server")
 		case isNew && before.Admits(s.Operator): // any other is named as newly allowed to store data

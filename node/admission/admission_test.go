@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"holdfast/internal/dev/powercut"
 	"holdfast/internal/ident"
@@ -126,4 +127,60 @@ func TestOverviewNamesWhoseAdmissionIsMissing(t *testing.T) {
 	if w := Summarize(reports, nil).Waiting[0]; w.Vaults != 2 || w.Lacking != 0 || len(w.Missing) > 0 {
 		t.Errorf("with a quorum: %+v", w)
 	}
+}
+
+func TestWhichServersOfAKnownOperatorWait(t *testing.T) {
+	a, b, c, d := server("a"), server("b"), server("c"), server("d")
+	second, rebuilt, moved := d, d, d
+	second.Node = ledgertest.Key("second node").Public()
+	second.Certified = ledgertest.Key("second vote key").Public()
+	rebuilt.Certified = ledgertest.Key("rebuilt vote key").Public()
+	moved.Zone = "west"
+	circles := []followrpc.Circle{{Endorsers: []ledger.Server{a, b, c, d}, Quorum: 3, Vaults: 1}}
+	for name, test := range map[string]struct {
+		running  []Report
+		admitted ledger.Server // by a
+		waits    ledger.Server
+		purpose  Purpose
+		needed   int
+	}{
+		"both stay":            {running: []Report{{Server: d}, {Server: second}}},
+		"the second leaves":    {running: []Report{{Server: d}, {Server: second, Leaves: true}}, admitted: second},
+		"the voter leaves":     {running: []Report{{Server: d, Leaves: true}, {Server: second}}, waits: second, purpose: ToVote, needed: 3},
+		"the voter is silent":  {running: []Report{{Server: second}}, waits: second, purpose: ToVote, needed: 3},
+		"a member has begun":   {running: []Report{{Server: d}, {Server: second}}, admitted: second, waits: second, purpose: ToVote, needed: 2},
+		"the voter is rebuilt": {running: []Report{{Server: second}, {Server: rebuilt}}, waits: rebuilt, purpose: ToEnter, needed: 3},
+		"the zone is new":      {running: []Report{{Server: moved}}, admitted: d, waits: moved, purpose: ToChangeZone, needed: 3},
+	} {
+		reports := append([]Report{{Server: a, Admitted: []ledger.Server{test.admitted}, Circles: circles}, {Server: b}, {Server: c}}, test.running...)
+		var all []ledger.Server
+		for _, r := range reports {
+			all = append(all, r.Server)
+		}
+		o := Summarize(reports, all)
+		w, _ := o.Of(d.Operator)
+		if len(o.Waiting) > 1 || w.Server != test.waits || w.Purpose != test.purpose || w.Needed != test.needed {
+			t.Errorf("%s: %+v", name, o.Waiting)
+		}
+	}
+}
+
+func TestOnlyANewZoneOrRenewalChangesAnAdmissionsTime(t *testing.T) {
+	dir, start, cafe := nodeFolder(t), ledgertest.Start(), server("cafe")
+	want := func(hour time.Duration) {
+		t.Helper()
+		b, err := Read(dir)
+		must(t, err)
+		if since, _ := b.Admits(cafe); !since.Equal(start.Add(hour)) || !slices.Equal(b.Servers(), []ledger.Server{cafe}) {
+			t.Errorf("%+v", b)
+		}
+	}
+	must(t, Admit(dir, cafe, start))
+	must(t, Admit(dir, cafe, start.Add(time.Hour)))
+	want(0)
+	cafe.Zone = "west"
+	must(t, Admit(dir, cafe, start.Add(2*time.Hour)))
+	want(2 * time.Hour)
+	must(t, AdmitAnew(dir, cafe, start.Add(3*time.Hour)))
+	want(3 * time.Hour)
 }

@@ -31,7 +31,7 @@ func Ask(ctx context.Context, h *p2p.Host, nodes []ident.PublicKey, wait time.Du
 			return Report{}
 		}
 		steps, _ := client.Due(ctx, node, ident.CID{}) // its admissions count without them
-		return Report{Server: other.Certificate.Server(), Admissions: told, Due: steps}
+		return Report{Server: other.Certificate.Server(), Leaves: other.State == p2p.Draining, Admissions: told, Due: steps}
 	})
 	return slices.DeleteFunc(reports, func(r Report) bool { return r.Server == ledger.Server{} })
 }

@@ -17,7 +17,7 @@ var (
 	ErrNotAdmitted = errkind.New(errkind.NotFound, "this node has not admitted that operator")
 	ErrAmbiguous   = errkind.New(errkind.Invalid, "several admitted operators have that name")
 	ErrNoServer    = errkind.New(errkind.Network, "no node of that operator answers")
-	ErrSeveral     = errkind.New(errkind.Invalid, "that operator has several nodes")
+	ErrSeveral     = errkind.New(errkind.Invalid, "that operator has several servers, and none waits for admission")
 	ErrOwn         = errkind.New(errkind.Invalid, "an operator does not admit its own node")
 )
 
@@ -43,7 +43,7 @@ type Expelled struct {
 	Since    int64           `cbor:"since"` // ms
 }
 
-// Admits reports whether a server is admitted, and since when.
+// Admits reports whether a server's keys are admitted, and since when.
 func (b Book) Admits(s ledger.Server) (since time.Time, ok bool) {
 	i := slices.IndexFunc(b.Admitted, func(a Admitted) bool { return a.Same(s) })
 	if _, expelled := b.Expels(s.Operator); i < 0 || expelled {
@@ -109,10 +109,11 @@ func (b Book) Told() (told followrpc.Admissions) {
 	return told
 }
 
-// With returns the book with a server in the place of its operator's earlier one.
+// With returns the book with a server in the place of its operator's earlier one. An admission with the same keys,
+// name and zone keeps its time.
 func (b Book) With(s ledger.Server, now time.Time) Book {
 	b = b.pardoning(s.Operator)
-	if _, ok := b.Admits(s); !ok {
+	if !slices.Contains(b.Told().Admitted, s) {
 		b = b.without(s.Operator)
 		b.Admitted = append(b.Admitted, Admitted{Server: s, Since: ledger.Millis(now)})
 	}

@@ -58,12 +58,19 @@ func Watch(dir string, log *slog.Logger) *nodeconfig.Watched[Book] {
 
 // Admit records a server in the place of its operator's earlier one, and ends that operator's expulsion.
 func Admit(dir string, s ledger.Server, now time.Time) error {
-	return change(dir, func(b Book) (Book, error) {
-		if !s.Valid() {
-			return b, fmt.Errorf("admit %q: %w", s.Name, ledger.ErrInvalid)
-		}
-		return b.With(s, now), nil
-	})
+	return change(dir, func(b Book) (Book, error) { return b.checkedWith(s, now) })
+}
+
+// AdmitAnew is Admit for a server whose admission may be outdated. The admission gets a new time.
+func AdmitAnew(dir string, s ledger.Server, now time.Time) error {
+	return change(dir, func(b Book) (Book, error) { return b.without(s.Operator).checkedWith(s, now) })
+}
+
+func (b Book) checkedWith(s ledger.Server, now time.Time) (Book, error) {
+	if !s.Valid() {
+		return b, fmt.Errorf("admit %q: %w", s.Name, ledger.ErrInvalid)
+	}
+	return b.With(s, now), nil
 }
 
 // Withdraw deletes an operator's admission. Charters that name its server stay as they are.

@@ -19,15 +19,26 @@ type Overview struct {
 	Following bool       `cbor:"following"`          // some vault follows its operators
 	Deciders  []Operator `cbor:"deciders,omitempty"` // the members of those vaults
 	Quorum    int        `cbor:"quorum"`             // the largest of those vaults
-	Waiting   []Waiting  `cbor:"waiting,omitempty"`  // sorted by name
+	Waiting   []Waiting  `cbor:"waiting,omitempty"`  // sorted by name; one for each operator
 	Unseated  []Operator `cbor:"unseated,omitempty"` // have lost a vote, and do not answer
 	Removals  []Removal  `cbor:"removals,omitempty"`
 	Due       []due.Step `cbor:"due,omitempty"` // what the other fields do not explain
 }
 
-// Waiting is a server that some following vault does not name yet.
+// Purpose is what a server needs its admission for.
+type Purpose string
+
+// The purposes.
+const (
+	ToEnter      Purpose = ""     // its operator is new, or has rebuilt it
+	ToChangeZone Purpose = "zone" // the vaults name it with another zone
+	ToVote       Purpose = "vote" // the vaults name another server of its operator, so it may hold shards already
+)
+
+// Waiting is a server that some following vault does not name yet, or not with its zone.
 type Waiting struct {
 	Server     ledger.Server `cbor:"server"`
+	Purpose    Purpose       `cbor:"purpose,omitempty"`
 	Ref        string        `cbor:"ref"` // names it in a command
 	AdmittedBy []Operator    `cbor:"by,omitempty"`
 	Vaults     int           `cbor:"vaults"`            // that do not name it
@@ -47,6 +58,7 @@ type Operator struct {
 type Report struct {
 	Server  ledger.Server
 	Stopped bool // it is this machine's, and has not answered
+	Leaves  bool
 	Due     []followrpc.DueStep
 	followrpc.Admissions
 }
@@ -62,8 +74,11 @@ func Summarize(reports []Report, newcomers []ledger.Server) Overview {
 		}
 	}
 	slices.SortFunc(o.Waiting, func(a, b Waiting) int {
-		return cmp.Or(cmp.Compare(a.Server.Name, b.Server.Name), a.Server.Operator.Compare(b.Server.Operator))
+		return cmp.Or(a.Server.Operator.Compare(b.Server.Operator), likelierFirst(a, b))
 	})
+	// An operator admits one server of another. Naming two would split the admissions.
+	o.Waiting = slices.CompactFunc(o.Waiting, func(a, b Waiting) bool { return a.Server.Operator == b.Server.Operator })
+	slices.SortStableFunc(o.Waiting, func(a, b Waiting) int { return cmp.Compare(a.Server.Name, b.Server.Name) })
 	for _, c := range circles {
 		o.Quorum = max(o.Quorum, c.Quorum)
 		for _, s := range c.Endorsers {
@@ -78,6 +93,16 @@ func Summarize(reports []Report, newcomers []ledger.Server) Overview {
 	}
 	o.Due = slices.DeleteFunc(dueOf(reports, circles), o.explains)
 	return o
+}
+
+// likelierFirst orders the servers of one operator: the one with most admissions, and then the one that had the vote.
+func likelierFirst(a, b Waiting) int {
+	order := []Purpose{ToEnter, ToChangeZone, ToVote}
+	return cmp.Or(
+		cmp.Compare(len(b.AdmittedBy), len(a.AdmittedBy)),
+		cmp.Compare(slices.Index(order, a.Purpose), slices.Index(order, b.Purpose)),
+		a.Server.Node.Compare(b.Server.Node),
+	)
 }
 
 func dueOf(reports []Report, circles []followrpc.Circle) []due.Step {
@@ -100,6 +125,8 @@ func (o Overview) explains(s due.Step) bool {
 	switch s.Kind {
 	case ledger.StepAdmit, ledger.StepMove:
 		return w.Lacking > 0
+	case ledger.StepReplace, ledger.StepDrop: // its operator's other server can take the vote
+		return w.Purpose == ToVote && s.Obstacle == ledger.AwaitsNewcomer
 	case ledger.StepExpel:
 		return lacksVotes
 	case ledger.StepSeat:
@@ -149,23 +176,48 @@ func keyOf(c followrpc.Circle) string {
 func waitingOf(s ledger.Server, circles []followrpc.Circle, reports []Report) Waiting {
 	w := Waiting{Server: s, Ref: s.Operator.String()}
 	for _, r := range reports {
-		if r.Admits(s) {
+		if slices.Contains(r.Admitted, s) {
 			w.AdmittedBy = withOperator(w.AdmittedBy, r.Server, false)
 		}
 	}
 	for _, c := range circles {
-		named := slices.ContainsFunc(slices.Concat(c.Endorsers, c.Candidates), s.Same)
-		if !named && !slices.Contains(c.Declined, s.Operator) {
+		if purpose, waits := purposeIn(c, s, reports); waits {
+			w.Purpose = purpose
 			w.count(c, reports)
 		}
 	}
 	return w
 }
 
+// purposeIn returns what the vaults of a circle need a server's admission for; false if they do not need it.
+//
+// SPEC: A further server of an operator holds shards without an admission, and needs one only to vote.
+func purposeIn(c followrpc.Circle, s ledger.Server, reports []Report) (Purpose, bool) {
+	named, isKnown := serverOf(slices.Concat(c.Endorsers, c.Candidates), s)
+	switch {
+	case slices.Contains(c.Declined, s.Operator):
+		return "", false
+	case named.Same(s):
+		return ToChangeZone, ChangesZone(named, s)
+	case named == StandIn(s):
+		return ToChangeZone, true
+	case !isKnown, named.Node == s.Node:
+		return ToEnter, true
+	}
+	stays := func(server ledger.Server) bool {
+		return slices.ContainsFunc(reports, func(r Report) bool { return r.Server.Node == server.Node && !r.Leaves })
+	}
+	isBegun := slices.ContainsFunc(reports, func(r Report) bool {
+		return slices.Contains(r.Admitted, s) && slices.ContainsFunc(c.Endorsers, r.Server.Same)
+	})
+	isNeeded := isBegun || !stays(named)
+	return ToVote, isNeeded && stays(s)
+}
+
 // count adds the vaults of a circle that does not name the server.
 func (w *Waiting) count(c followrpc.Circle, reports []Report) {
 	w.Vaults += c.Vaults
-	admits := func(r Report) bool { return r.Admits(w.Server) }
+	admits := func(r Report) bool { return slices.Contains(r.Admitted, w.Server) } // with that name and zone
 	if needed, missing := tally(c, w.Server.Operator, reports, admits, w.Missing); needed > 0 {
 		w.Lacking += c.Vaults
 		w.Needed = max(w.Needed, needed)

@@ -7,6 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
+	"holdfast/internal/typed"
+	"holdfast/internal/visible"
 	"holdfast/p2p/network"
 )
 
@@ -78,11 +80,20 @@ func (w Waiting) Awaits(operator ident.PublicKey) bool {
 
 // Text says whose admission is missing.
 func (w Waiting) Text() string {
-	if w.Lacking == 0 {
-		return fmt.Sprintf("%s is admitted, and %s will take it in", w.Server.Name, prose.Plural(w.Vaults, "vault"))
+	subject, effect := w.Server.Name, "use it"
+	switch w.Purpose {
+	case ToChangeZone:
+		subject = "the new zone " + visible.Name(w.Server.Zone) + " of " + subject
+	case ToVote:
+		subject = "the other server of " + subject
+		effect = "give it a vote"
+	case ToEnter:
 	}
-	return fmt.Sprintf("%s needs %s before %s can use it; missing: %s",
-		w.Server.Name, prose.Plural(w.Needed, "more admission"), prose.Plural(w.Lacking, "vault"), Names(w.Missing))
+	if w.Lacking == 0 {
+		return fmt.Sprintf("%s is admitted, and %s will take it in", subject, prose.Plural(w.Vaults, "vault"))
+	}
+	return fmt.Sprintf("%s needs %s before %s can %s; missing: %s",
+		subject, prose.Plural(w.Needed, "more admission"), prose.Plural(w.Lacking, "vault"), effect, Names(w.Missing))
 }
 
 // Names lists operators for people.
@@ -92,4 +103,10 @@ func Names(list []Operator) string {
 		names[i] = op.Name + prose.Mark(op.Silent, " (does not answer)")
 	}
 	return strings.Join(names, ", ")
+}
+
+// SameFingerprint reports whether two fingerprints differ only in case, or in what people write between the groups.
+func SameFingerprint(a, b string) bool {
+	letters := strings.NewReplacer("-", "", " ", "")
+	return strings.EqualFold(letters.Replace(typed.Plain(a)), letters.Replace(typed.Plain(b)))
 }

@@ -16,7 +16,7 @@ func (s Step) what() string {
 	case ledger.StepAdmit:
 		return s.Name + " is to be taken in"
 	case ledger.StepMove:
-		return s.Name + " is to get its vote back"
+		return s.Name + " is to vote with the server and zone that are admitted"
 	case ledger.StepExpel:
 		return s.Name + " is to be removed"
 	case ledger.StepReplace, ledger.StepDrop:
@@ -74,7 +74,8 @@ func (s Step) Next() remedy.Remedy {
 	invite := remedy.Command{"network", "invite", "NAME"}
 	switch s.Obstacle {
 	case ledger.AwaitsNewcomer:
-		return remedy.Stepf("an operator invites one, and the others admit it: %v", invite)
+		ownServer := remedy.Stepf("; if its operator has another server, they admit that instead: %v", remedy.Command{"network", "admit", "NAME"})
+		return remedy.Stepf("an operator invites one, and the others admit it: %v", invite).Then("%v", ownServer.OnlyIf(s.Kind == ledger.StepDrop))
 	case ledger.AwaitsZone:
 		return remedy.Stepf("an operator invites a newcomer from another zone than that of %s, and the others admit it: %v", s.ByName, invite)
 	case ledger.AwaitsCandidate:

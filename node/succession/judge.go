@@ -98,7 +98,7 @@ func (s situation) judgeCause(w member.Wanted) (due time.Time, err error) {
 	switch step.Kind {
 	case ledger.StepAdmit, ledger.StepMove:
 		for _, server := range step.Servers {
-			since, err := s.judgeServer(server)
+			since, err := s.judgeServer(admission.Meant(ch, server))
 			if err != nil {
 				return time.Time{}, err
 			}
@@ -144,6 +144,13 @@ func (s situation) judgePace(step ledger.Step) error {
 	if step.Kind != ledger.StepAdmit || isMissing || isExpelling {
 		return nil
 	}
+	isNew := func(server ledger.Server) bool {
+		candidate, _ := s.chain.Current().Candidate(server.Operator)
+		return candidate != admission.StandIn(server)
+	}
+	if !slices.ContainsFunc(step.Servers, isNew) { // a change of zone that has begun is finished
+		return nil
+	}
 	return s.chain.CheckSpareStep(s.now)
 }
 
@@ -166,28 +173,10 @@ func (s situation) judgeServer(server ledger.Server) (time.Time, error) {
 	// The zone limits the votes, so a driver must not choose it.
 	case !slices.Contains(s.book.Servers(), server):
 		return time.Time{}, fmt.Errorf("its operator has admitted %s with another name or zone", server.Name)
-	// An admission does not expire, and a thief may have the server that was replaced.
-	case wasReplaced(s.chain, server):
-		return time.Time{}, fmt.Errorf("that server of %s has been replaced by another", server.Name)
+	case admission.Admitted{Server: server, Since: ledger.Millis(since)}.IsOutdated(s.chain):
+		return time.Time{}, fmt.Errorf("that server or zone of %s has been replaced by another", server.Name)
 	}
 	return since, nil
-}
-
-// wasReplaced reports whether a charter has named a server, and a later one another of its operator.
-func wasReplaced(chain ledger.Chain, server ledger.Server) bool {
-	named := false
-	for _, ch := range chain.Since(chain.ID()) {
-		for _, s := range ch.Servers() {
-			if s.Operator != server.Operator {
-				continue
-			}
-			if named && !s.Same(server) {
-				return true
-			}
-			named = s.Same(server)
-		}
-	}
-	return false
 }
 
 // judgeCandidate returns since when a candidate may get a vote; zero if it always could.
@@ -196,6 +185,9 @@ func wasReplaced(chain ledger.Chain, server ledger.Server) bool {
 func (s situation) judgeCandidate(c ledger.Server) (time.Time, error) {
 	if s.book.Rejects(c) {
 		return time.Time{}, fmt.Errorf("its operator has withdrawn the admission of %s, or removed it", c.Name)
+	}
+	if admission.IsStandIn(c) {
+		return time.Time{}, &ledger.Obstacle{Kind: ledger.AwaitsCandidate, By: c.Operator, Err: fmt.Errorf("%s is changing its zone", c.Name)}
 	}
 	if !admission.HasVoted(s.chain, c.Operator) {
 		return time.Time{}, nil

@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
+	"holdfast/node/admission"
 )
 
 // planned is a step that is due.
@@ -67,14 +68,9 @@ func (s situation) assess(w member.Wanted) (p planned, isDue bool) {
 func (s situation) conceivable() (steps []ledger.Step) {
 	ch := s.chain.Current()
 	for _, a := range s.book.Admitted {
-		if candidate, _ := ch.Candidate(a.Operator); candidate == a.Server {
-			continue
+		if candidate, _ := ch.Candidate(a.Operator); candidate != a.Server {
+			steps = append(steps, stepFor(ch, a.Server))
 		}
-		kind := ledger.StepAdmit
-		if seat, votes := ch.Member(a.Operator); votes && !seat.Server().Same(a.Server) {
-			kind = ledger.StepMove
-		}
-		steps = append(steps, ledger.Step{Kind: kind, Servers: []ledger.Server{a.Server}})
 	}
 	for _, e := range s.book.Expelled {
 		steps = append(steps, ledger.Step{Kind: ledger.StepExpel, Out: e.Operator})
@@ -90,4 +86,18 @@ func (s situation) conceivable() (steps []ledger.Step) {
 		}
 	}
 	return steps
+}
+
+// stepFor returns the next step that brings an admitted server into a charter.
+func stepFor(ch ledger.Charter, admitted ledger.Server) ledger.Step {
+	step := ledger.Step{Kind: ledger.StepAdmit, Servers: []ledger.Server{admitted}}
+	candidate, _ := ch.Candidate(admitted.Operator)
+	seat, votes := ch.Member(admitted.Operator)
+	switch {
+	case admission.ChangesZone(candidate, admitted):
+		step.Servers[0] = admission.StandIn(admitted)
+	case admission.ChangesZone(seat.Server(), admitted), votes && !seat.Server().Same(admitted):
+		step.Kind = ledger.StepMove
+	}
+	return step
 }

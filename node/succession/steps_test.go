@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 	"holdfast/node/admission"
 	"holdfast/p2p/followrpc"
@@ -186,6 +187,103 @@ func TestRebuiltNodeIsANewServer(t *testing.T) {
 		s.shops[1].stop()
 		s.write()
 	})
+}
+
+// inZone returns a shop's server with another zone.
+func (s *shop) inZone(zone string) ledger.Server {
+	moved := s.server()
+	moved.Zone = zone
+	return moved
+}
+
+func (s *street) names(server ledger.Server) bool {
+	return slices.Contains(s.charter().Servers(), server)
+}
+
+func TestMemberChangesItsZone(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		n, others := s.shops[0], s.shops[1:]
+		s.admit(n, others)
+		s.pass(time.Minute)
+		moved := n.inZone("west")
+		others[0].admit(moved)
+		others[1].admit(moved)
+		s.stays("one admission is of the old zone", 2*rotation)
+		s.refusesToEndorse(ledger.Step{Kind: ledger.StepMove, Servers: []ledger.Server{moved}})
+		others[2].admit(moved)
+		s.await("the new zone", rotation, func() bool { return s.names(moved) })
+		s.stays("the zone is as admitted", 2*rotation)
+		s.write()
+
+		for _, by := range others {
+			by.admit(n.inZone(others[0].server().Zone))
+		}
+		s.stays("that zone would have two of four votes", rotation)
+		s.wantDueAt(others[0], ledger.StepMove, ledger.AwaitsZone)
+	})
+}
+
+func TestCandidateChangesItsZone(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		founders, n := s.running(), s.join()
+		crowded := n.inZone(founders[1].server().Zone)
+		for _, by := range founders {
+			by.admit(crowded)
+		}
+		s.await("its admission", rotation, func() bool { return s.names(crowded) })
+		founders[0].drain()
+		s.stays("its zone has a vote already", rotation)
+		s.refusesToEndorse(ledger.Step{Kind: ledger.StepAdmit, Servers: []ledger.Server{admission.StandIn(n.server())}})
+		s.admit(n, founders)
+		s.await("its vote", 2*rotation, func() bool { return s.votes(n) })
+		if !s.names(n.server()) || s.charter().Number != 5 {
+			t.Errorf("two charters change the zone, and one the vote; %s", s.describe())
+		}
+		s.stays("the zone is as admitted", 2*rotation)
+		s.write()
+	})
+}
+
+func TestOnlyAFreshAdmissionBringsAZoneOrServerBack(t *testing.T) {
+	otherNode := func(n *shop) ledger.Server {
+		other := n.server()
+		other.Node = ledgertest.Key("another node").Public()
+		other.Certified = ledgertest.Key("another vote key").Public()
+		return other
+	}
+	for name, first := range map[string]func(*shop) ledger.Server{"zone": func(n *shop) ledger.Server { return n.inZone("east") }, "server": otherNode} {
+		t.Run(name, func(t *testing.T) {
+			onStreet(t, 4, func(s *street) {
+				founders, n := s.running(), s.join()
+				old := first(n)
+				back := ledger.Step{Kind: ledger.StepAdmit, Servers: []ledger.Server{old}}
+				var books []*admission.Book
+				for _, by := range founders {
+					books = append(books, new(admission.Book{}.With(old, s.now())))
+					by.book.Store(books[len(books)-1])
+				}
+				d := s.turnOf(founders[0])
+				check(d.enact(s.t.Context(), must(d.endorsed(s.t.Context(), back, ledger.Motion{}))))
+				s.pass(time.Minute)
+				s.admit(n, founders)
+				s.await("the later admission", 2*rotation, func() bool { return s.names(n.server()) })
+				s.pass(time.Minute)
+
+				judge := func(b admission.Book) error {
+					at := founders[0].manager.situation(s.chainOf(s.vault))
+					at.book = b
+					_, err := at.judge(member.Wanted{Step: stepFor(s.charter(), old)})
+					return err
+				}
+				if judge(*books[0]) == nil || len(books[0].Current(s.chainOf(s.vault)).Admitted) > 0 {
+					s.t.Error("the old admission counts again")
+				}
+				if err := judge(admission.Book{}.With(old, s.now())); err != nil {
+					s.t.Errorf("a fresh admission: %v", err)
+				}
+			})
+		})
+	}
 }
 
 func TestRemovedOperatorIsExpelled(t *testing.T) {

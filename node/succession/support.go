@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/admission"
 	"holdfast/p2p/followrpc"
 	"holdfast/p2p/poll"
 )
@@ -186,7 +187,7 @@ func wouldEndorse(told followrpc.Admissions, ch ledger.Charter, step ledger.Step
 	}
 	return !slices.ContainsFunc(step.Servers, func(s ledger.Server) bool {
 		seat, _ := ch.Member(s.Operator)
-		onlyRenews := step.Kind == ledger.StepMove && seat.Server().Same(s)
-		return !onlyRenews && !told.Admits(s)
+		onlyRenews := step.Kind == ledger.StepMove && seat.Server() == s
+		return !onlyRenews && !slices.Contains(told.Admitted, admission.Meant(ch, s))
 	})
 }

@@ -128,6 +128,7 @@ var masks = []struct{ shown, printed string }{
 	{`\b\d+\.\d+\.\d+\b`, `\S+`},                      // the version
 	{`\b\d+\.\d+s\b`, `\S+`},                          // how long it took
 	{`\(systemd\)`, `\(cron\)`},                       // the test's service manager
+	{`\b\w{4}(?:-\w{4}){4}\b`, `\w{4}(?:-\w{4}){4}`},  // a server's fingerprint
 	{`\b[0-9a-f]{8}\b`, `[0-9a-f]{8}`},                // an ID
 	{`(?:[a-z]+ ){9}[a-z]+$`, `(?:[a-z]+ ){9}[a-z]+`}, // ten words
 	{`\b` + operatorName + `(?:(?:,| or) ` + operatorName + `)+`, operatorName + `(?:(?:,| or) ` + operatorName + `)+`}, // in the order of their keys

@@ -47,6 +47,14 @@ func nextForAdmission(w admission.Waiting, self ident.PublicKey) remedy.Remedy {
 	switch {
 	case w.Lacking == 0:
 		return remedy.Remedy{}
+	case w.Purpose == admission.ToVote:
+		return howToAdmit(w, self).After("only if the server that votes now is to go, ")
+	}
+	return howToAdmit(w, self)
+}
+
+func howToAdmit(w admission.Waiting, self ident.PublicKey) remedy.Remedy {
+	switch {
 	case w.Server.Operator == self:
 		return remedy.Stepf("read your server's fingerprint %s to them; each then runs: %v", w.Server.Fingerprint(), admitLine(w))
 	case w.Awaits(self):
@@ -58,7 +66,7 @@ func nextForAdmission(w admission.Waiting, self ident.PublicKey) remedy.Remedy {
 // printOwnServer shows what another operator compares before it admits this machine's server.
 func printOwnServer(a *cli.App, v site.View) {
 	w, _ := v.Admissions.Of(v.Self)
-	isInNextStep := w.Lacking > 0
+	isInNextStep := w.Lacking > 0 && w.Server.Same(v.Server)
 	if v.Admissions.Following && v.Server.Valid() && !isInNextStep {
 		a.Printf("\nyour server has the fingerprint %s\n", v.Server.Fingerprint())
 	}

@@ -46,7 +46,14 @@ func printSummary(a *cli.App, kind string, e site.Entered, o *offerFlags) {
 	if kind == createdKind {
 		verb = "created"
 	}
-	a.Printf("%s network %s as %s %s, fingerprint %s\n", verb, e.List.Name(), roleOf(e.Self), e.Self.Name, e.Self.Fingerprint())
+	headline := fmt.Sprintf("%s network %s as %s %s", verb, e.List.Name(), roleOf(e.Self), e.Self.Name)
+	if kind == joinedKind && e.Self.Operator {
+		a.Printf("%s, server fingerprint %s\n", headline, site.Site{Dir: o.dir}.Server().Fingerprint())
+		a.Printf("read out      that fingerprint when the other operators admit this server\n")
+		a.Printf("listed as     %s (%s), which the owners of new vaults compare\n", e.Self.Name, e.Self.Fingerprint())
+	} else {
+		a.Printf("%s, fingerprint %s\n", headline, e.Self.Fingerprint())
+	}
 	if by, ok := e.List.Participant(e.Self.InvitedBy); ok {
 		a.Printf("invited by    %s, fingerprint %s\n", by.Name, by.Fingerprint())
 	}
@@ -76,6 +83,7 @@ func enteredMessageOf(kind string, e site.Entered, o *offerFlags) messages.Enter
 	}
 	if e.Self.Operator {
 		m.Node = &messages.EnteredNode{Dir: o.dir, Offered: e.Config.Capacity, OperatorKey: e.OperatorKey, Service: o.service.Name, Running: e.Running != nil}
+		m.Node.Fingerprint = site.Site{Dir: o.dir}.Server().Fingerprint()
 	}
 	if e.Running != nil {
 		m.Node.Reach, m.Node.Relays = e.Running.State, relaysOf(*e.Running)

@@ -146,6 +146,14 @@ func (r *following) nextWithoutGuardians(ctx context.Context) string {
 	if slices.ContainsFunc(r.plan().Steps, isRefusedNewcomer) {
 		next += "; " + health.NextForOwnServer().String()
 	}
+	needsAdmission := func(s follow.Step) bool {
+		_, brings := s.Newcomer()
+		hasNewServer := brings || s.Kind == follow.NewNode
+		return hasNewServer && s.Outcome == follow.NeedsGuardians
+	}
+	if r.session.Replica.Charter().Follows() && slices.ContainsFunc(r.plan().Steps, needsAdmission) {
+		return fmt.Sprintf("the operators can bring the new server in without you, if a quorum of them runs: %v; otherwise, %s", remedy.Command{"network", "admit", "NAME"}, next)
+	}
 	return next
 }
 
