@@ -35,7 +35,7 @@ func TestCommandsAreInTheGlossary(t *testing.T) {
 // specifications list, values of flags and names of commands, and those that only choose a sentence or a style.
 const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb p2p/network.kind p2p/reach.Role p2p/friendrpc.operation bucket.Document bucket.VersionID
 	offsite/destination.Cause gateway/ipfs/dag.Scope ledger.Stance ledger.StepKind ledger/member.Order node/identity.KeyKind p2p.State
-	cmd/holdfast/cli.compat node/evict.Action node/nodeconfig.VolumeVerb node/nodeconfig.VolumeState web/overview.Act
+	cmd/holdfast/cli.compat node/admission.Purpose node/evict.Action node/nodeconfig.VolumeVerb node/nodeconfig.VolumeState web/overview.Act
 	app/move.Answer cmd/holdfast/offsitecmd.branchFlag app/messages.WarningKind app/messages.LineLimit health.Fate health.Outage health.Safety vault/jobs.Cause
 	placement/margin.Mend internal/remedy.Kind internal/unitkind.Kind store/seats.Cause health/situation.Fault health.Part health.Outlet web.inputKind web.tone web.setupStep internal/dev/powercut.op vault/backuprun.Outcome vault/jobs.Hook app/backup/servers.maker`
 
