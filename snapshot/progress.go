@@ -54,7 +54,7 @@ type Event struct {
 type Failure struct {
 	Path string // in the snapshot
 	Err  error
-	At   string // on the disk, in a dry run
+	At   string // on the disk, in a dry run and of what is in the way
 }
 
 // MaxFailures is how many failures are named; all are counted.

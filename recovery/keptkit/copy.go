@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"holdfast/internal/lazy"
 	"holdfast/internal/typed"
 	"holdfast/vault/local"
 )
@@ -23,16 +24,40 @@ func otherBytes(text string, kit local.Kit) (count int) {
 	if strings.HasPrefix(text, pageStart) && strings.Contains(text, pageTitle) {
 		return 0
 	}
-	spaced := func(s string) string { return " " + strings.Join(strings.Fields(s), " ") + " " }
-	own := spaced(kit.Text() + lastPart + firstInstructions)
+	// A text without its line ends gives only the words, so the sentences for a store's disks are added.
+	ownLines := kit.Text() + local.Kit{Entropy: kit.Entropy, Disks: []string{"/"}}.Text() + lastPart + firstInstructions
+	own := spaced(ownLines)
 	words := strings.Fields(kit.Entropy.Phrase())
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
 		line = strings.Trim(line, "> \t")
 		if line != "" && !strings.Contains(own, spaced(line)) && !isField(line) {
-			count += bytesBeside(line, words)
+			count += bytesBeside(withoutJoinedLines(line, ownLines), words)
 		}
 	}
 	return count
+}
+
+func spaced(s string) string { return " " + strings.Join(strings.Fields(s), " ") + " " }
+
+var (
+	lostLineEnd = lazy.Regexp(`(\\r)?\\n|\\par\b|<br ?/?>`) // of JSON, RTF and HTML
+	joinedField = lazy.Regexp(` (vault|network|name|bootstrap|pointer|disk|copy): \S+`)
+)
+
+// withoutJoinedLines takes a kit's lines out of one line, as a note or an export without line ends has them.
+func withoutJoinedLines(line, ownLines string) string {
+	const shortest = 20 // bytes of a line that no other text has by chance
+	rest := spaced(lostLineEnd().ReplaceAllString(line, " "))
+	before := len(rest)
+	for own := range strings.Lines(ownLines) {
+		if own = strings.TrimSpace(spaced(own)); len(own) >= shortest {
+			rest = strings.Replace(rest, own, "", 1)
+		}
+	}
+	if len(rest) == before {
+		return line
+	}
+	return strings.TrimSpace(spaced(joinedField().ReplaceAllString(rest, "")))
 }
 
 // HasOtherText reports whether a file holds a kit, and something else that its owner may need.

@@ -23,10 +23,10 @@ var (
 		"/Trash/files/", "/Trash/info/", "/.Trash/", "/.Trashes/", "/$RECYCLE.BIN/", "/$Recycle.Bin/",
 	}
 	trashOfDisk  = lazy.Regexp(`/\.Trash-\d+/`)
-	compiled     = []string{".o", ".pyc", ".class"}
+	compiled     = []string{".o", ".d", ".pyc", ".class"} // a compiler writes a .d beside each .o
 	buildFolders = []string{"/build/", "/_build/", "/dist/", "/obj/", "/target/"}
 	// A person may call a folder "build" too, so documents, photos and sources count there.
-	built = strings.Split(",.a,.so,.d,.dll,.exe,.pdb,.bin,.jar,.whl,.wasm,.js,.mjs,.map,.css,.html,.svg,.ico,.woff,.woff2", ",")
+	built = strings.Split(",.a,.so,.dll,.exe,.pdb,.bin,.jar,.whl,.wasm,.js,.mjs,.map,.css,.html,.svg,.ico,.woff,.woff2", ",")
 )
 
 // IsRefilled reports whether a name within a place is of a cache, an installed package, the trash or a build.

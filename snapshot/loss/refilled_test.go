@@ -11,7 +11,7 @@ import (
 
 func TestWhichNamesAreRefilled(t *testing.T) {
 	for want, names := range map[bool][]string{
-		true: {".cache/a", "src/app/node_modules/x/index.js", ".local/share/Trash/files/a.pdf", ".Trash-1000/files/a", "c/main.o", "c/build/app", "web/dist/a.js"},
+		true: {".cache/a", "src/app/node_modules/x/index.js", ".local/share/Trash/files/a.pdf", ".Trash-1000/files/a", "c/main.o", "c/main.d", "c/build/app", "web/dist/a.js"},
 		false: {
 			".cache", "my.cache/a", "cache/a", "node_modules.txt", "Trash/a", ".Trash-can/a", "house/build/plan.pdf", "build/release.sh", "web/a.js",
 			"/home/anna/.cache/named-alone",

@@ -86,7 +86,7 @@ func (r *restoring) fail(path string, t snapshot.Type, err error) {
 	r.count.Failed.Add(1)
 	r.report.Tell(snapshot.Event{Path: path, Type: t, Action: snapshot.Failed, Err: err})
 	failure := snapshot.Failure{Path: path, Err: err}
-	if r.options.DryRun {
+	if r.options.DryRun || errors.Is(err, snapshot.ErrInTheWay) { // people are told to move that away
 		failure.At = r.onDisk(path)
 	}
 	r.mu.Lock()
