@@ -8,7 +8,9 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -18,10 +20,30 @@ import (
 	"holdfast/placement/margin"
 )
 
+// envSeeds names other seeds for TestConfirmedWritesHeal, such as "7 8 9".
+const envSeeds = "HOLDFAST_HEAL_SEEDS"
+
 const (
 	pastGrace  = 150 * time.Second // a little more than openShop's repair_after, and the vault's absent-after
 	timeToHeal = 15 * time.Minute  // at most
 )
+
+// A gateway confirms writes and dies. Its seats then die, leave or restart in turn, until few or none are left.
+func TestConfirmedWritesHeal(t *testing.T) {
+	seeds := strings.Fields(os.Getenv(envSeeds))
+	if len(seeds) == 0 {
+		seeds = []string{"1"}
+	}
+	for _, text := range seeds {
+		seed, err := strconv.ParseUint(text, 10, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Run(text, func(t *testing.T) {
+			alone.Run(t, func() { Play(t, seed, func(s *Street) { newBucketStory(s, seed).search() }) })
+		})
+	}
+}
 
 // bucketStory is a vault on four founders, with its owner's gateway.
 type bucketStory struct {
@@ -98,6 +120,16 @@ func (b *bucketStory) lose(shop *Shop) {
 	b.running = slices.DeleteFunc(b.running, func(other *Shop) bool { return other == shop })
 }
 
+// leave returns when the node has given all its shards and logs away.
+func (b *bucketStory) leave(shop *Shop) {
+	shop.Run("node", "leave", "--no-wait")
+	b.Await("the drain of "+shop.Name, 10*time.Second, timeToHeal, func() bool {
+		d := shop.NodeStatus().Drain
+		return d != nil && len(d.Vaults) == 1 && d.Vaults[0].Empty
+	})
+	b.Log(shop.Run("node", "leave", "--no-wait").Out)
+}
+
 // wantObjects also wants a new write: the gateway must not wait for a seat that is gone.
 func (b *bucketStory) wantObjects(g *Gateway) {
 	b.put(g)
@@ -107,6 +139,60 @@ func (b *bucketStory) wantObjects(g *Gateway) {
 		}
 	}
 	g.Stop()
+}
+
+func (b *bucketStory) search() {
+	founders := slices.Clone(b.running)
+	b.random.Shuffle(len(founders), func(i, j int) { founders[i], founders[j] = founders[j], founders[i] })
+	g := b.serve()
+	if b.random.IntN(2) == 0 {
+		b.Log("some writes are in a commit")
+		g.Stop()
+		g = b.owner.Serve()
+	}
+	for range 1 + b.random.IntN(4) {
+		b.put(g)
+	}
+	switch b.random.IntN(3) {
+	case 0:
+		b.Log(founders[0].Name, "dies with the gateway")
+		b.lose(founders[0])
+		founders = founders[1:]
+		g.Kill()
+	case 1:
+		b.Log(founders[0].Name, "misses the last write")
+		founders[0].PowerOff()
+		b.put(g)
+		g.Kill()
+		founders[0].PowerOn()
+	default:
+		g.Kill()
+	}
+	b.admit(4)
+	for _, founder := range founders[b.random.IntN(2):] {
+		if b.random.IntN(3) == 0 {
+			restarted := b.running[b.random.IntN(len(b.running))]
+			b.Log(restarted.Name, "restarts")
+			restarted.PowerOff()
+			restarted.PowerOn()
+			pass(20 * time.Second)
+		}
+		if b.random.IntN(3) == 0 {
+			b.Log(founder.Name, "leaves")
+			b.leave(founder)
+		}
+		b.Log(founder.Name, "is off for good")
+		b.lose(founder)
+		b.heal()
+	}
+	address := regexp.MustCompile(`hfinv1[a-z0-9]+`).FindString(b.running[len(b.running)-1].Run("node", "address").Out)
+	if b.random.IntN(2) == 0 {
+		b.Log(b.running[0].Name, "is down during the start")
+		b.lose(b.running[0])
+	}
+	heir := b.Add(b.owner.Line)
+	heir.Run("vault", "join", "--phrase-file", b.kit, "--rights", "gateway", "--bootstrap", address)
+	b.wantObjects(heir.Serve("--take-over", "--phrase-file", b.kit))
 }
 
 // The nodes have stopped waiting for a gateway that was only cut off.
