@@ -52,6 +52,7 @@ type Server struct {
 	Source   func(peer ident.PublicKey) string                               // the network that a peer is connected from
 	Peers    members.KnownPeers
 	asked    traffic.ProofLimiter
+	copying  atomic.Int64    // bytes of the copies of logs that are arriving
 	Learner  *CharterLearner // of charters that a peer cannot show; nil: of none
 	Building *Building       // nil: no rows are built
 

@@ -104,9 +104,37 @@ func (s *session) giver(ctx context.Context, p *volume.Stores) (ident.PublicKey,
 	return operator, nil
 }
 
+// reserveForCopy keeps copies from stopping a gateway, which alone can sweep them. The seats of a vault hand over at
+// the same time, so the copies on their way count too.
+//
+// SPEC: A copy must leave room to close it and the node's own unclosed logs, and 2 MiB for the commit, on the volumes and in the quotas.
 func (s *session) reserveForCopy(ctx context.Context, p *volume.Stores, size int64) (release func(), err error) {
-	if err := p.RoomForLog(ctx, size, 0); err != nil {
+	inQuotas, err := s.reserveNew(ctx, p, size, true, diskshare.Repair)
+	if err != nil {
 		return nil, err
 	}
-	return s.reserveNew(ctx, p, size, true, diskshare.Repair)
+	arriving := s.copying.Add(size)
+	release = func() {
+		inQuotas()
+		s.copying.Add(-size)
+	}
+	if err := s.roomAfterCopy(ctx, p, size, arriving); err != nil {
+		release()
+		return nil, err
+	}
+	return release, nil
+}
+
+// roomAfterCopy judges a copy. The arriving bytes include its own, which stand for its close.
+func (s *session) roomAfterCopy(ctx context.Context, p *volume.Stores, size, arriving int64) error {
+	own, all := p.Logs.Unclosed(s.vault)
+	if err := p.RoomForLog(ctx, size, all+arriving+commitRoom); err != nil {
+		return err
+	}
+	// A repair may exceed a merchant's quota, but the appends that follow may not.
+	free := s.withinQuota(p, s.Policy.Remaining(ctx, p, s.charter).Quota)
+	if free < size+own+arriving+commitRoom {
+		return fmt.Errorf("%w: the rest of the vault's quota is kept for its gateway", logs.ErrFull)
+	}
+	return nil
 }

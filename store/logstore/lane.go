@@ -128,7 +128,7 @@ func (l *lane) count(e *entry, sign int) {
 	if e.digest != nil {
 		s.hashed += sign
 	}
-	if len(e.closings) == 0 {
+	if len(e.closings) == 0 && e.name.Copy == 0 { // no append waits for the close of a copy
 		s.unclosed, v.unclosed = s.unclosed+load.Bytes, v.unclosed+load.Bytes
 	}
 	if e.name.Copy == 0 {

@@ -97,7 +97,7 @@ func (s *Store) Total() Load {
 	return s.uncovered
 }
 
-// Unclosed returns the bytes that are in no shard yet: of a vault, and of all.
+// Unclosed returns the appended bytes that are in no shard yet: of a vault, and of all. Copies do not count.
 func (s *Store) Unclosed(id ident.CID) (own, all int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
