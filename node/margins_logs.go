@@ -15,7 +15,7 @@ import (
 
 // This file holds how the logs of a gateway that is gone count for a member's margin, until they have healed.
 //
-// SPEC: A member that has abandoned a log, and has fewer than k rows of it, counts each member of that time that is lost as one of its seats.
+// SPEC: A member that has abandoned a log counts each member of that time that is lost as one of its seats, until k of the rows that it has are each with more than f other members.
 
 // weighLogs lowers a vault's margin to that of this node's abandoned logs. It returns the members that these miss.
 func (n *Node) weighLogs(p *volume.Stores, r margin.Report, vault ident.CID, lasting margin.Losses) (_ margin.Report, lost []lostNode) {
@@ -25,7 +25,12 @@ func (n *Node) weighLogs(p *volume.Stores, r margin.Report, vault ident.CID, las
 		}
 		then, isOpen := charterOfTail(p, vault, t)
 		now, err := p.Member.Charter(vault)
-		if !isOpen || err != nil || rowsHere(p, vault, t) >= then.Coded().K {
+		if !isOpen || err != nil {
+			continue
+		}
+		code := then.Coded()
+		here, healed := n.logs.Rows(context.Background(), p, now, t)
+		if healed >= code.K {
 			continue
 		}
 		var missed []lostNode
@@ -36,7 +41,11 @@ func (n *Node) weighLogs(p *volume.Stores, r margin.Report, vault ident.CID, las
 				missed = append(missed, lostNode{node: m.Node, name: m.Name, isDown: true})
 			}
 		}
-		r = r.WithLog(then, len(missed))
+		seats := len(missed)
+		if here >= code.K { // the write lasts as long as this node
+			seats = min(seats, code.N-code.K)
+		}
+		r = r.WithLog(then, seats)
 		lost = append(lost, missed...)
 	}
 	return r, lost
@@ -76,20 +85,4 @@ func charterOfTail(p *volume.Stores, vault ident.CID, t logstore.Tail) (_ ledger
 	}
 	entry, _, err := chain.Verify(link)
 	return chain.Under(t.Lane, entry.Height), err == nil
-}
-
-// rowsHere counts the rows of a tail's last log that this node has, with its own.
-func rowsHere(p *volume.Stores, vault ident.CID, t logstore.Tail) int {
-	own := t.Files[len(t.Files)-1]
-	rows := map[int]bool{own.Row: true}
-	for _, s := range p.Logs.Statements(context.Background(), vault) {
-		for _, f := range s.Files {
-			name := s.NameOf(f)
-			isSameLog := name.Lane == own.Lane && name.Epoch == own.Epoch && name.Number == own.Number
-			if isSameLog && p.Logs.Has(vault, name) {
-				rows[f.Row] = true
-			}
-		}
-	}
-	return len(rows)
 }

@@ -31,16 +31,28 @@ type version struct {
 	size int64
 }
 
-// Handed reports whether enough members have a copy of a log, and returns those that have none. It knows only
-// of this process's handovers.
+// Handed reports whether enough members have a copy of a log, and returns those that have none. A copy that the
+// members refuse can count as handed over; see waive. It knows only of this process's handovers.
 func (k *LogKeeper) Handed(charter ledger.Charter, f logs.File) (enough bool, lacking []ident.PublicKey) {
-	others := k.others(charter)
-	for _, m := range others {
+	k.with(charter.ID(), func(s *state) { enough = s.waived[f.Name] })
+	lacking = k.lacking(charter, f)
+	return enough || k.areEnough(charter, len(lacking)), lacking
+}
+
+// lacking returns the other members that are not known to have a copy of a file.
+func (k *LogKeeper) lacking(charter ledger.Charter, f logs.File) (nodes []ident.PublicKey) {
+	for _, m := range k.others(charter) {
 		if !k.has(charter.ID(), m.Node, f) {
-			lacking = append(lacking, m.Node)
+			nodes = append(nodes, m.Node)
 		}
 	}
-	return len(others)-len(lacking) >= max(1, min(charter.Quorum(), len(others))), lacking
+	return nodes
+}
+
+// areEnough reports whether a file is handed over if all but so many of the other members have it.
+func (k *LogKeeper) areEnough(charter ledger.Charter, lacking int) bool {
+	others := len(k.others(charter))
+	return others-lacking >= max(1, min(charter.Quorum(), others))
 }
 
 func (k *LogKeeper) others(charter ledger.Charter) []ledger.Member {
@@ -72,28 +84,8 @@ func (k *LogKeeper) handOver(ctx context.Context, vault ident.CID) error {
 	if leaves {
 		return errors.Join(err, k.leave(ctx, vault))
 	}
+	k.with(vault, func(s *state) { s.waived = nil })
 	return errors.Join(err, k.heal(ctx, vault))
-}
-
-// leave gives the statements first, since they say whose the other files are.
-func (k *LogKeeper) leave(ctx context.Context, vault ident.CID) error {
-	var files, others []logs.File
-	err := k.Volume.Use(ctx, func(p *volume.Stores) error {
-		for _, s := range p.Logs.Statements(ctx, vault) {
-			files = append(files, s.File)
-		}
-		others = slices.DeleteFunc(p.Logs.Uncovered(vault), func(f logs.File) bool { return f.IsStatement() })
-		return nil
-	})
-	files = append(files, others...)
-	if err != nil || len(files) == 0 {
-		return err
-	}
-	chain, err := k.Charters.Newest(ctx, vault)
-	if err != nil {
-		return err
-	}
-	return k.toOthers(chain, func(node ident.PublicKey) error { return k.giveAll(ctx, chain, node, files) })
 }
 
 // toOthers calls give for each other member's node.

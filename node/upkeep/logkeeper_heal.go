@@ -157,16 +157,16 @@ func (k *LogKeeper) deliver(ctx context.Context, chain ledger.Chain, node ident.
 		k.compare(ctx, chain, node, p)
 		err := k.giveAll(ctx, chain, node, p.files)
 		failed = errors.Join(failed, err)
-		if _, isRefusal := errors.AsType[*rpc.Refusal](err); isRefusal {
-			refused[p.Operator] = true
-		} else if err != nil && !errors.Is(err, errUnread) {
+		if isUnanswered(err) {
 			break
 		}
+		_, refused[p.Operator] = errors.AsType[*rpc.Refusal](err)
 	}
 	return failed
 }
 
-// compare notes which files of a parcel a member lists. Without a whole list, this process's handovers count.
+// compare notes which files of a parcel a member lists. A signer needs no copy of a file that it still has.
+// Without a whole list, this process's handovers count.
 func (k *LogKeeper) compare(ctx context.Context, chain ledger.Chain, node ident.PublicKey, p parcel) {
 	from := logs.Name{Lane: p.Lane, Epoch: p.Epoch, Number: p.Files[0].Number}
 	listing, err := k.List(ctx, chain, node, logs.Query{From: from})
@@ -177,9 +177,36 @@ func (k *LogKeeper) compare(ctx context.Context, chain ledger.Chain, node ident.
 		for i, f := range p.files {
 			v := version{f.Name, f.Size}
 			delete(s.given[v], node)
-			if slices.ContainsFunc(listing.Files, func(has logs.File) bool { return has.Name == p.names[i] }) {
+			isListed := func(has logs.File) bool {
+				isOriginal := node == p.Node && has.Name == p.names[i].Original() && has.Size == f.Size
+				return isOriginal || has.Name == p.names[i]
+			}
+			if slices.ContainsFunc(listing.Files, isListed) {
 				s.gave(v, node)
 			}
 		}
 	})
+}
+
+// Rows counts the rows of a tail's last log that this node has, with its own, and those of them that more than f
+// other members have too.
+func (k *LogKeeper) Rows(ctx context.Context, p *volume.Stores, charter ledger.Charter, t logstore.Tail) (here, healed int) {
+	isHealed := func(f logs.File) bool { return len(k.others(charter))-len(k.lacking(charter, f)) > charter.Faults() }
+	own := t.Files[len(t.Files)-1]
+	rows := map[int]bool{own.Row: !slices.ContainsFunc(t.Files, func(f logs.File) bool { return !isHealed(f) })}
+	for _, s := range p.Logs.Statements(ctx, charter.ID()) {
+		for _, f := range s.Files {
+			name := s.NameOf(f)
+			isSameLog := name.Lane == own.Lane && name.Epoch == own.Epoch && name.Number == own.Number
+			if isSameLog && p.Logs.Has(charter.ID(), name) {
+				rows[f.Row] = rows[f.Row] || isHealed(logs.File{Name: name, Size: f.Size})
+			}
+		}
+	}
+	for _, is := range rows {
+		if is {
+			healed++
+		}
+	}
+	return len(rows), healed
 }

@@ -3,7 +3,10 @@
 package upkeep_test
 
 import (
+	"bytes"
 	"context"
+	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -15,8 +18,10 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
 	"holdfast/node/upkeep"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store/logs"
+	"holdfast/store/logstore"
 )
 
 // healing is the first three members of a vault. The fourth is down.
@@ -127,5 +132,104 @@ func TestAMemberPassesStatedCopiesOn(t *testing.T) {
 	h.after(2*time.Hour, 1)
 	if got := h.nodes[2].Stores().Logs.Uncovered(h.nodes[2].Vault.ID()); len(got) != 2 || got[0].Number != 1 || !got[1].IsStatement() {
 		t.Errorf("the other member has %+v", got)
+	}
+}
+
+// seated returns nodes of which the first two have a row of one log, and have handed it over to the given ones.
+func seated(t *testing.T, takers ...int) *healing {
+	h := newHealing(t)
+	for row, b := range h.nodes[:2] {
+		g := b.Gateway("device", ledger.Full)
+		name := g.Log(1)
+		name.Row = row
+		if err := g.Append(t.Context(), name, 0, fmt.Append(nil, "row ", row)); err != nil {
+			t.Fatal(err)
+		}
+		h.keepers[row] = h.keeperOf(b)
+		give := h.keepers[row].Give
+		h.keepers[row].Give = func(ctx context.Context, chain ledger.Chain, node ident.PublicKey, n logs.Name, file []byte) error {
+			if !slices.ContainsFunc(takers, func(i int) bool { return h.nodes[i].Keys.Cert.Node == node }) {
+				return &rpc.Refusal{Err: logs.ErrFull}
+			}
+			return give(ctx, chain, node, n, file)
+		}
+	}
+	h.after(11*time.Hour, 0)
+	h.after(0, 1)
+	h.after(2*time.Hour, 0)
+	h.after(0, 1)
+	return h
+}
+
+func TestARowHasHealedOnlyWhenOtherMembersHaveIt(t *testing.T) {
+	for want, takers := range map[int][]int{0: {0, 1}, 2: {0, 1, 2}} {
+		h := seated(t, takers...)
+		b := h.nodes[0]
+		here, healed := h.keepers[0].Rows(t.Context(), b.Stores(), b.Vault.Charter, b.Stores().Logs.Tails(b.Vault.ID())[0])
+		if here != 2 || healed != want {
+			t.Errorf("the members %v take copies: %d rows are here, and %d have healed", takers, here, healed)
+		}
+	}
+}
+
+func TestASeatGetsNoCopyOfItsOwnRow(t *testing.T) {
+	for row, b := range seated(t, 0, 1, 2).nodes[:2] {
+		files := slices.DeleteFunc(b.Stores().Logs.Uncovered(b.Vault.ID()), func(f logs.File) bool { return f.Copy == 0 || f.IsStatement() })
+		if len(files) != 1 || files[0].Row == row {
+			t.Errorf("the seat of row %d has the copies %+v", row, files)
+		}
+	}
+}
+
+// plant stores another member's statement about a log, and the stated file.
+func plant(t *testing.T, b *nodetest.Bench, signer ledgertest.Member, log logs.Name) {
+	data := []byte("foreign")
+	stated := logs.Stated(logs.File{Name: log, Size: int64(len(data))}, data)
+	s := logs.Statement{Lane: log.Lane, Epoch: log.Epoch, Certificate: signer.Certificate, Files: []logs.StatedFile{stated}}
+	name, statement, err := logs.SignStatement(signer.Node, b.Vault.ID(), s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, file := range map[logs.Name][]byte{name: statement, s.NameOf(stated): data} {
+		h := logstore.Handover{Name: name, Size: int64(len(file)), Giver: signer.Operator.Public(), Enrolled: true}
+		if err := b.Stores().Logs.Take(t.Context(), b.Vault.ID(), h, bytes.NewReader(file)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// The members have no room for the files of an earlier epoch, which other operators have given to the leaving node.
+func TestRefusedCopiesKeepBackNoLogOfALeavingNode(t *testing.T) {
+	for operators, isWaived := range map[int]bool{1: true, 2: false} {
+		h := newHealing(t)
+		b, k := h.nodes[0], h.keepers[0]
+		g := b.Gateway("device", ledger.Full)
+		own := logs.Name{Lane: g.Lane, Epoch: 2, Number: 2}
+		if err := g.Append(t.Context(), own, 0, []byte("record")); err != nil {
+			t.Fatal(err)
+		}
+		for row := range operators {
+			plant(t, b, b.Vault.Members[1+row], logs.Name{Lane: g.Lane, Epoch: 1, Number: 1, Row: row})
+		}
+		since := b.Clock.Now()
+		k.Intent = func() policy.Intent { return policy.Intent{Draining: since} }
+		k.Give = func(_ context.Context, _ ledger.Chain, _ ident.PublicKey, n logs.Name, _ []byte) error {
+			if n.Epoch != own.Epoch {
+				return &rpc.Refusal{Err: logs.ErrFull}
+			}
+			return nil
+		}
+		h.after(2*time.Hour, 0)
+		files := b.Stores().Logs.Uncovered(b.Vault.ID())
+		if len(files) != 2+2*operators {
+			t.Fatalf("the node has %+v", files)
+		}
+		for _, f := range files {
+			enough, lacking := k.Handed(b.Vault.Charter, f)
+			isOwn := f.Epoch == own.Epoch
+			if want := isOwn || isWaived; enough != want || isOwn != (len(lacking) == 0) {
+				t.Errorf("with the copies of %d operators, %v is handed over: %v, and %d members lack it", operators, f.Name, enough, len(lacking))
+			}
+		}
 	}
 }

@@ -125,3 +125,14 @@ func (l *lane) place(h Handover, temp string) error {
 	l.set(&entry{name: h.Name}, entry{name: h.Name, size: h.Size, written: l.store.config.Now().UnixMilli(), giver: h.Giver})
 	return nil
 }
+
+// Givers returns, for each uncovered copy of a vault, the operator against whom it counts.
+func (s *Store) Givers(vault ident.CID) map[logs.Name]ident.PublicKey {
+	givers := map[logs.Name]ident.PublicKey{}
+	s.eachActive(vault, func(e *entry) {
+		if e.name.Copy != 0 && !e.covered() {
+			givers[e.name] = e.giver
+		}
+	})
+	return givers
+}
