@@ -22,7 +22,8 @@ type Handed func(charter ledger.Charter, f logs.File) (enough bool, lacking []id
 
 // owedLogs are the logs of a vault that are neither covered nor handed over.
 type owedLogs struct {
-	files   int
+	files   int               // with the statements
+	logs    int               // without them
 	rows    int               // of one log, at most
 	lacking []ident.PublicKey // members that lack a copy of one
 	begun   bool              // some member has a copy of one
@@ -31,7 +32,10 @@ type owedLogs struct {
 func (h Handed) owed(ctx context.Context, v *volume.Volume, charter ledger.Charter) (o owedLogs, err error) {
 	var files []logs.File
 	err = v.Use(ctx, func(p *volume.Stores) error {
-		files = p.Logs.Uncovered(charter.ID())
+		files = slices.DeleteFunc(p.Logs.Uncovered(charter.ID()), func(f logs.File) bool { return f.IsStatement() })
+		for _, s := range p.Logs.Statements(ctx, charter.ID()) { // one that does not verify is never handed over
+			files = append(files, s.File)
+		}
 		return nil
 	})
 	rows, lacking := map[logs.Name]int{}, map[ident.PublicKey]bool{}
@@ -46,11 +50,16 @@ func (h Handed) owed(ctx context.Context, v *volume.Volume, charter ledger.Chart
 				lacking[node] = true
 			}
 		}
+		o.files++
+		if f.IsStatement() { // it has no row of a write
+			continue
+		}
 		log := logs.Name{Lane: f.Lane, Epoch: f.Epoch, Number: f.Number}
 		if f.Copy == 0 { // other members have a copy too, so it counts as one row at most
 			rows[log]++
 		}
-		o.files, o.rows = o.files+1, max(o.rows, rows[log], 1)
+		o.logs++
+		o.rows = max(o.rows, rows[log], 1)
 	}
 	o.lacking = slices.Collect(maps.Keys(lacking))
 	return o, err
@@ -75,7 +84,8 @@ func (d *Drainer) countLogs(ctx context.Context, v *VaultStatus) error {
 // judgeLogs refuses a stop that may leave an acknowledged write with too few rows. This node does not know
 // where the other rows are, so each member and holder that is down counts as one of their seats.
 func (v stopView) judgeLogs(out *StopVault, owed owedLogs, absent func(stopView) int) {
-	if out.Logs = owed.files; out.Logs == 0 || out.Why != "" {
+	out.Logs = owed.logs
+	if out.Logs == 0 || out.Why != "" {
 		return
 	}
 	seats := map[ident.PublicKey]bool{}

@@ -3,6 +3,7 @@
 package drain
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/upkeep"
 	"holdfast/store/logs"
+	"holdfast/store/logstore"
 )
 
 // The gateway is dead, so its log is never covered. One member is down at first.
@@ -88,5 +90,43 @@ func TestCanStopCountsLogs(t *testing.T) {
 	s.Handed = func(ledger.Charter, logs.File) (bool, []ident.PublicKey) { return true, nil }
 	if can, got := verdictOf(t, s); !can {
 		t.Errorf("after a handover: %+v", got)
+	}
+}
+
+// keepStatement stores another member's statement, with a wrong last byte if it has decayed.
+func keepStatement(t *testing.T, b *nodetest.Bench, hasDecayed bool) {
+	log, signer := b.Gateway("device", ledger.Full).Log(1), b.Vault.Members[1]
+	stated := logs.Stated(logs.File{Name: log, Size: 6}, []byte("record"))
+	name, file, err := logs.SignStatement(signer.Node, b.Vault.ID(), logs.Statement{Lane: log.Lane, Epoch: 1, Certificate: signer.Certificate, Files: []logs.StatedFile{stated}})
+	must(t, err)
+	if hasDecayed {
+		file[len(file)-1]++
+		name.Copy = logs.CopyOf(ident.SumRaw(file).Hash())
+	}
+	h := logstore.Handover{Name: name, Size: int64(len(file)), Giver: signer.Operator.Public(), Enrolled: true}
+	must(t, b.Stores().Logs.Take(t.Context(), b.Vault.ID(), h, bytes.NewReader(file)))
+}
+
+func TestDrainWaitsOnlyForAStatementThatVerifies(t *testing.T) {
+	t.Parallel()
+	for _, hasDecayed := range []bool{false, true} {
+		d := newDraining(t)
+		keepStatement(t, d.Bench, hasDecayed)
+		owed, err := d.Handed.owed(t.Context(), d.Bench.Volume, d.Vault.Charter)
+		if err != nil || (owed.files == 0) != hasDecayed {
+			t.Errorf("decayed %v: %+v, %v", hasDecayed, owed, err)
+		}
+	}
+}
+
+func TestCanStopCountsNoStatementAsALog(t *testing.T) {
+	t.Parallel()
+	v := ledgertest.NewVault("bench", 7).Change("bench", func(c *ledger.Charter) { c.Code = ledger.Code{K: 2, N: 5} })
+	b := nodetest.NewBenchOf(t, t.TempDir(), v, 0)
+	_, err := b.Ledgers.Accept(t.Context(), v.Signed)
+	must(t, err)
+	keepStatement(t, b, false)
+	if can, got := verdictOf(t, checker(t, b, v.Members[:6], nil)); !can || got.Logs != 0 {
+		t.Errorf("%+v", got)
 	}
 }
