@@ -30,6 +30,7 @@ type Question struct {
 	Quorum   int    // of the Members
 	Holders  Holders
 	Gone     func(Seat) bool // such a seat counts as fenced and empty unless it answers
+	Declared func(Seat) bool // the owner has declared it gone, so not even its statement keeps it unheard
 	Grace    time.Duration   // how long the rest is waited for once a cut is possible
 
 	Fence bool         // end the epoch first
@@ -219,6 +220,8 @@ func (p *Poll) answer(s Seating, row int, cut Position) Answer {
 		return statedAnswer(stated, cut)
 	}
 	switch l := p.usable(seat.Node); {
+	case l == nil && p.statesMore(seat, cut) && !p.q.Declared(seat):
+		return Unheard
 	case seat.Node.IsZero(), l == nil && p.q.Gone(seat) && p.membersAreHeard():
 		return Ends
 	case l == nil:

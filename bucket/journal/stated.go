@@ -118,6 +118,13 @@ func statedAnswer(s logs.Statement, cut Position) Answer {
 	return Ends
 }
 
+// statesMore reports whether a seat has stated bytes behind a cut, whether or not the members have them.
+//
+// SPEC: A seat whose statement names bytes behind the cut is gone only if the owner has declared it so.
+func (p *Poll) statesMore(seat Seat, cut Position) bool {
+	return slices.ContainsFunc(p.statements(seat), func(s logs.Statement) bool { return statedAnswer(s, cut) == GoesOn })
+}
+
 // Stated returns the seats that are heard only through their statements.
 func (p *Poll) Stated() (seats []Seat) {
 	for _, s := range p.q.Seatings {

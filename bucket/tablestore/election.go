@@ -178,11 +178,11 @@ func (e election) admits(own ident.PublicKey) error {
 
 // question asks for the open logs of a commit. A seat is gone if its operator is no longer admitted, or if without names it or its operator.
 func (h head) question(t Terms, holders journal.Holders, without []ident.PublicKey, grace time.Duration) journal.Question {
+	isDeclared := func(s Seat) bool { return slices.Contains(without, s.Operator) || slices.Contains(without, s.Node) }
 	return journal.Question{
 		Vault: t.Vault, Lane: h.Commit.Lane, Epoch: h.Epoch, From: h.End.Log, Seatings: h.Seatings,
 		Members: t.Members, Quorum: t.Quorum, Holders: holders, Grace: grace,
-		Gone: func(s Seat) bool {
-			return !slices.Contains(t.Admitted, s.Operator) || slices.Contains(without, s.Operator) || slices.Contains(without, s.Node)
-		},
+		Gone:     func(s Seat) bool { return !slices.Contains(t.Admitted, s.Operator) || isDeclared(s) },
+		Declared: isDeclared,
 	}
 }

@@ -188,6 +188,23 @@ func TestRemovedSeatsAreNotEmptyBeforeTheMembersHaveAnswered(t *testing.T) {
 	})
 }
 
+// All seats were removed. The members have their statements, and too few have their rows.
+func TestARemovedSeatThatHasStatedMoreIsWaitedFor(t *testing.T) {
+	afterACrash(t, func(c crashed) {
+		c.handOver(nil, 0, 1, 2, 3)
+		c.Amend(func(terms *tablestore.Terms) { terms.Admitted = terms.Admitted[4:] })
+		if c.restart() {
+			c.t.Error("the gateway starts without the stated writes")
+		}
+		g := start(c.t, c.Vault, 1, func(config *tablestore.Config) {
+			for _, n := range c.Nodes[:4] {
+				config.Without = append(config.Without, n.Node)
+			}
+		})
+		eventually(c.t, "the gateway writes without the named seats", g.writes)
+	})
+}
+
 func TestAWriterLeavesAnAbandonedEpoch(t *testing.T) {
 	for seats, within := range map[int]time.Duration{1: 25 * time.Hour, 4: time.Minute} {
 		t.Run(fmt.Sprint(seats), func(t *testing.T) {
