@@ -13,7 +13,8 @@ import (
 
 // This file holds the rule by which a bucket's shard leaves a node that stays. A device can write an entry that places
 // a log's shard elsewhere, so the members' word is not enough: the node must have chosen to hand the shard over.
-// A removed operator changes nothing in that: the choice counts only with the finding of an honest member.
+// The choice counts only if f+1 members set `found`, from their own findings or from an entry's body. That also holds
+// after an operator was removed.
 //
 // SPEC: A stub's shard is never removed as provisional, and as moved only if the node has chosen to hand it over or is no longer admitted.
 
