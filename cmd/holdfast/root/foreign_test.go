@@ -42,7 +42,7 @@ func foreign() []any {
 	return []any{
 		ledger.Case{}, ledger.Charter{}, ledger.Entry{}, ledger.Grant{}, ledger.Guardian{}, ledger.HintMember{}, ledger.HolderReport{},
 		ledger.Holding{}, ledger.JoinRequest{}, ledger.Member{}, ledger.NodeCertificate{}, ledger.NodeRecord{}, ledger.NodeRequest{},
-		ledger.Drill{}, ledger.Reason{}, ledger.Request{}, ledger.SegmentsError{}, ledger.Server{}, ledger.Step{},
+		ledger.Drill{}, ledger.Obstacle{}, ledger.Reason{}, ledger.Request{}, ledger.SegmentsError{}, ledger.Server{}, ledger.Step{},
 		p2p.DialBack{}, p2p.Node{}, p2p.PortReported{}, p2p.Listing{}, p2p.Way{},
 		ledgerrpc.HeadError{}, ledgerrpc.Request{}, rpc.PeerError{}, rpc.Refusal{}, rpc.Row{}, shardrpc.Info{},
 		node.Status{}, node.Finding{}, drain.StopReport{}, drain.Receipt{}, drain.Status{},
