@@ -180,7 +180,8 @@ func (f Facts) unknown(next remedy.Plan) concern.Concern {
 	c.Wait = concern.Patience
 	switch {
 	case DoubtsBuckets(findings):
-		if c.Subject = notKnown + WhyBucketsUnknown(findings, f.Status); errors.Is(findings.Doubt, bucketview.ErrLacksKey) {
+		c.Subject = notKnown + WhyBucketsUnknown(findings, f.Status)
+		if errors.Is(findings.Doubt, bucketview.ErrLacksKey) {
 			return f.bucketsHidden(c)
 		}
 	case len(f.Standing.Older) > 0:

@@ -260,7 +260,8 @@ func (h holder) Fence(ctx context.Context, lane ident.PublicKey, epoch uint64, o
 func (h holder) List(ctx context.Context, q logs.Query) (l logs.Listing, err error) {
 	err = h.call(ctx, "List", func() error {
 		lane := q.From.Lane
-		if l = (logs.Listing{Fenced: h.fenced[lane], Abandoned: h.abandoned, Silent: -1}); !h.heard[lane].IsZero() {
+		l = logs.Listing{Fenced: h.fenced[lane], Abandoned: h.abandoned, Silent: -1}
+		if !h.heard[lane].IsZero() {
 			l.Silent = time.Since(h.heard[lane]).Milliseconds()
 		}
 		if q.Writer && lane == h.client.Device.Public() {
