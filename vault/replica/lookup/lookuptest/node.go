@@ -74,3 +74,6 @@ func (t teller) Successions(_ context.Context, _ ident.CID, from int64) (links [
 	}
 	return links, nil
 }
+
+// Adopt takes no charter that a device hands on.
+func (teller) Adopt(context.Context, ident.CID, []byte, []byte) error { return ledger.ErrCharter }
