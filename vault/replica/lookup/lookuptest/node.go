@@ -43,7 +43,7 @@ func Node(t testing.TB, name string, chain ledger.Chain) string {
 	}
 	t.Cleanup(func() { _ = h.Close() })
 	shows := teller{first: First(), chain: chain}
-	ledgerrpc.Serve(rpc.Over[p2p.Stream](h), ledgerrpc.Config{Reader: shows, Successor: shows, Admit: func(context.Context, ledgerrpc.Request) error { return nil }})
+	ledgerrpc.Serve(rpc.Over[p2p.Stream](h), ledgerrpc.Config{Reader: shows, Voter: shows, Successor: shows, Admit: func(context.Context, ledgerrpc.Request) error { return nil }})
 	if err := h.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -52,6 +52,7 @@ func Node(t testing.TB, name string, chain ledger.Chain) string {
 
 type teller struct {
 	ledgerrpc.Reader
+	ledgerrpc.Voter
 	ledgerrpc.Successor
 	first ident.Signed
 	chain ledger.Chain
