@@ -54,7 +54,7 @@ type JobNotChanged struct {
 }
 
 // JobAdded says that a job for some paths is in the file.
-type JobAdded struct{ Job jobs.NewJob }
+type JobAdded struct{ Job Heir }
 
 // DumpPresent says that a job stores a server's dump already.
 type DumpPresent struct {

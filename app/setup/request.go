@@ -49,10 +49,10 @@ type Request struct {
 	Tell        notify.Config
 	NoNotify    bool
 
-	// A lost machine's settings. Nothing else answers the questions about them, not even --yes.
+	// A lost machine's settings. Of these, --yes accepts only the rules of an Heir.
 	ReviewedFile string
 	TakeOver     bool     // the old machine is gone for good
-	Decline      []string // IDs of items, or DeclineAll
+	Decline      []string // IDs of items, DeclineRules or DeclineAll
 	Smaller      []string // names of dumps that may be smaller than the lost machine's last
 
 	Given Given

@@ -85,11 +85,8 @@ func (r Run) changeJob(ctx context.Context, name string) error {
 }
 
 func (r Run) addJobs() error {
-	if !r.NeedsJob() {
-		return nil
-	}
-	for _, j := range r.Successor().groupAsBefore(r.NewJob()) {
-		if err := r.Save(r.Draft.WithJob(j)); err != nil {
+	for _, j := range r.Successor().Heirs() {
+		if err := r.Save(j.add(r.Draft)); err != nil {
 			return err
 		}
 		r.JobNames = append(r.JobNames, j.Name)

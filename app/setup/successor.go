@@ -25,14 +25,15 @@ func (s Successor) LikelyLost(all []settings.Machine) []settings.Machine {
 		isAlike := m.Host == s.Host || resume.BackedUp(m, s.Sources.Paths)
 		return !isAlike && !slices.Contains(s.Revoked, m.Device)
 	})
-	hasOldData := s.WasReader || s.Carried || len(s.Store) > 0
 	asksForLost := len(s.Sources.Paths) == 0 || s.answersAboutLost() || !s.AsOf.IsZero()
-	isRecovered := hasOldData || asksForLost
+	isRecovered := s.hasOldData() || asksForLost
 	if len(likely) == 0 && isRecovered {
 		return all
 	}
 	return likely
 }
+
+func (s Successor) hasOldData() bool { return s.WasReader || s.Carried || len(s.Store) > 0 }
 
 // SettingsHere leaves out what cannot be read, which resumes nothing.
 func (s Successor) SettingsHere() settings.Settings {
@@ -58,6 +59,7 @@ func (s Successor) ApplyFlags(r *resume.Record) {
 		l.MoveTo(s.Sources.Paths)
 		l.Revoked = l.Revoked || slices.Contains(s.Revoked, l.Device)
 		l.Replaced = l.Replaced || replacesOnlyOne
+		l.Recovered = l.Recovered || s.hasOldData() || s.TakeOver
 		for _, j := range s.JobsOfVault() {
 			if id := resume.ScheduleID(j.Name); slices.Contains(s.Decline, id) {
 				l.Done = resume.Union(l.Done, []string{id})

@@ -38,9 +38,10 @@ type Record struct {
 // Lost is a machine that this one may have replaced.
 type Lost struct {
 	settings.Machine
-	Replaced bool     `json:"replaced,omitempty"` // the owner has said that it is gone for good
-	Done     []string `json:"done,omitempty"`     // the IDs of the items that are resumed or declined
-	File     string   `json:"file,omitempty"`     // that was written for a review
+	Replaced  bool     `json:"replaced,omitempty"`  // the owner has said that it is gone for good
+	Recovered bool     `json:"recovered,omitempty"` // this machine has recovered the vault's data, and has not merely joined
+	Done      []string `json:"done,omitempty"`      // the IDs of the items that are resumed or declined
+	File      string   `json:"file,omitempty"`      // that was written for a review
 }
 
 // IsGone reports whether this machine may take over its work.
@@ -85,7 +86,8 @@ func (b Book) Remember(found []settings.Machine) error {
 		for _, m := range found {
 			l := Lost{Machine: withPatterns(m)}
 			if i := slices.IndexFunc(before, func(old Lost) bool { return old.Device == m.Device && old.Host == m.Host }); i >= 0 {
-				if l.Replaced = before[i].Replaced; before[i].Changed.Equal(m.Changed) {
+				l.Replaced, l.Recovered = before[i].Replaced, before[i].Recovered
+				if before[i].Changed.Equal(m.Changed) {
 					l.Done, l.File = before[i].Done, before[i].File
 				}
 			}

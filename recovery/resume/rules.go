@@ -2,6 +2,7 @@ package resume
 
 import (
 	"slices"
+	"strings"
 
 	"holdfast/recovery/settings"
 )
@@ -41,6 +42,28 @@ func RulesFor(machines []settings.Machine, folders []string) (all []settings.Job
 		}
 	}
 	return all
+}
+
+// RulesAt returns the rules for one job of some folders. Each folder's first job adds its patterns to the rules of the very first.
+func RulesAt(all []settings.Job, folders []string) (rules settings.Keys) {
+	for _, j := range all {
+		left := slices.DeleteFunc(slices.Clone(folders), func(path string) bool { return slices.Contains(j.Paths(), path) })
+		if len(left) == len(folders) {
+			continue
+		}
+		if rules == nil {
+			rules = j.Keys.Rules()
+		}
+		rules, folders = withPatternsOf(rules, j.Keys), left
+	}
+	return rules
+}
+
+// Changes reports whether old rules would change a job that has its own. Exclusions add up, and keep rules are replaced as a whole.
+func Changes(old, own settings.Keys) bool {
+	hasKeepRules := slices.ContainsFunc(old, func(k settings.Key) bool { return strings.HasPrefix(k.Name, "keep.") })
+	dropsKeepRule := hasKeepRules && !covers(old, own.Without("exclude"))
+	return dropsKeepRule || !covers(own, old)
 }
 
 // withJob adds a job with some rules of an old one, unless there are none. A guess does not end the old job.

@@ -144,9 +144,11 @@ func effectsOf(e setup.JobChanged) (effects []string) {
 	return effects
 }
 
-func (s narrator) jobAdded(j jobs.NewJob) {
+func (s narrator) jobAdded(j setup.Heir) {
 	past, _ := longpast.Stated(s.plan.Charter)
 	switch {
+	case j.KeepsAsBefore():
+		s.session.step("job", stateDone, "Job %s has the earlier machine's keep rules.", j.Name)
 	case j.Keep == (jobs.Keep{}):
 		s.session.step("job", stateDone, "Job %s keeps every snapshot: this machine cannot thin out this vault unattended.", j.Name)
 	case past.Monthly >= j.Keep.Monthly: // the long past decides for how long

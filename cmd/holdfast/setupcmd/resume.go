@@ -32,7 +32,7 @@ const (
 func defineResume(fl *pflag.FlagSet, r *setup.Request) {
 	fl.StringVar(&r.ReviewedFile, "resume", "", "accept the lost machine's settings in this `file`, which you have reviewed")
 	fl.BoolVar(&r.TakeOver, "take-over", false, "the old machine is gone for good; without this or its revocation, nothing is resumed")
-	fl.StringArrayVar(&r.Decline, "decline", nil, "do not resume this `item`: job:NAME, routes, copy:ADDRESS, key:NAME or all; also schedule:JOB; can be repeated")
+	fl.StringArrayVar(&r.Decline, "decline", nil, "do not resume this `item`: job:NAME, rules, routes, copy:ADDRESS, key:NAME or all; also schedule:JOB; can be repeated")
 	fl.StringArrayVar(&r.Smaller, "accept-smaller", nil, "store the dump of this file `name` although it is smaller than the lost machine's last")
 }
 
@@ -92,6 +92,9 @@ func (s *resumer) resumeAndAsk(ctx context.Context) error {
 		if err == nil {
 			err = settle(ctx)
 		}
+	}
+	if err == nil {
+		err = s.offerRules(ctx)
 	}
 	if errors.Is(err, errNoAnswer) {
 		return exit.WithHint(errors.New("a question was not answered"), exit.Usage, "run the same command again: it does only what is missing")
@@ -167,7 +170,7 @@ func (s *resumer) acceptSmaller() error {
 
 func (s *resumer) warnOfUnknownItems(r resume.Record) {
 	for _, id := range s.plan.Decline {
-		if id != setup.DeclineAll && !slices.ContainsFunc(r.Machines, func(l resume.Lost) bool { return slices.Contains(l.Done, id) }) {
+		if id != setup.DeclineAll && id != setup.DeclineRules && !slices.ContainsFunc(r.Machines, func(l resume.Lost) bool { return slices.Contains(l.Done, id) }) {
 			s.session.Warn("--decline: no lost machine had the item %s", id)
 		}
 	}

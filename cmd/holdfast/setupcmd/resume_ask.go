@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/app/setup"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
 	"holdfast/internal/typed"
@@ -81,6 +82,30 @@ func (s *resumer) showItem(item resume.Item) {
 	}
 }
 
+// offerRules shows the rules that the new jobs inherit, before they store anything.
+func (s *resumer) offerRules(ctx context.Context) error {
+	heirs := slices.DeleteFunc(s.plan.Successor().Heirs(), func(h setup.Heir) bool { return len(h.Rules) == 0 })
+	if len(heirs) == 0 {
+		return nil
+	}
+	s.session.say("\nAn earlier machine had these exclusions and keep rules, and the new jobs get them. Read them, since a thief may have written them.")
+	for _, h := range heirs {
+		item := resume.Item{Jobs: []settings.Job{{Name: h.Name, Keys: h.Rules.With("paths", h.Paths...)}}}
+		s.showItem(item)
+		s.session.Record(stepMessage{Step: "rules", State: stateDone, Message: strings.Join(item.Lines(), "\n")})
+	}
+	if !s.session.asks(true) {
+		s.session.say("\nWith --decline rules, setup adds jobs without them. To change them later, edit %s.", s.plan.Draft.File)
+		return nil
+	}
+	s.session.line("")
+	accepted, err := s.session.confirmOr(ctx, "Apply these rules? Type no to go without them", answerYes)
+	if !accepted {
+		s.plan.Decline = append(s.plan.Decline, setup.DeclineRules)
+	}
+	return err
+}
+
 // showReviewed shows in a dry run what --resume would take over.
 func (s *resumer) showReviewed() {
 	items := slices.DeleteFunc(resume.ItemsOf(s.reviewed.Settings), func(item resume.Item) bool { return slices.Contains(s.plan.Decline, item.ID) })
@@ -110,6 +135,7 @@ func (s *resumer) offerItem(ctx context.Context, item resume.Item, drafted bool)
 		return err
 	case answer == answerNever:
 		s.session.step(resumeStepName, stateSkipped, "Declined: %s.", item.Title)
+		s.plan.Decline = append(s.plan.Decline, item.ID)
 		return s.plan.Successor().Finish(item.ID)
 	case answer != answerYes && answer != "y":
 		return nil

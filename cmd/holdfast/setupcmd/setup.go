@@ -79,7 +79,7 @@ func (w Work) Command(a *cli.App) *cobra.Command {
 			"from an off-site copy, as holdfast vault move does. If a recovered vault takes no backups, it offers\n" +
 			"that move, and saves today's files before the history.\n\n" +
 			"After a recovery it needs no PATH. It shows the lost machine's jobs, alarm routes, off-site copies and\n" +
-			"access keys, and asks about each. --yes accepts none of them: it writes a file that you review,\n" +
+			"access keys, and asks about each. --yes accepts only the old rules for PATH. It writes a file that you review,\n" +
 			"and then pass with --resume. If the lost machine ran a node, setup first asks for its saved keys, and\n" +
 			"rebuilds it.\n\n" +
 			"Exit code 8 means that the backup is saved, but another step has failed.",
