@@ -59,7 +59,8 @@ func (s Successor) ruleGivers() (all []settings.Machine) {
 					return !slices.Contains(s.Unlisted.Paths, path) || !resume.BackedUp(l.Machine, []string{path})
 				})
 			}
-			if j.Keys = j.Keys.With("paths", paths...); len(paths) > 0 {
+			j.Keys = j.Keys.With("paths", paths...)
+			if len(paths) > 0 {
 				m.Jobs = append(m.Jobs, j)
 			}
 		}
