@@ -31,12 +31,11 @@ type version struct {
 	size int64
 }
 
-// Handed reports whether enough members have a copy of a log, and returns those that have none. A copy that the
-// members refuse can count as handed over; see waive. It knows only of this process's handovers.
+// Handed reports whether enough members have a copy of a log, and returns those that have none.
+// It knows only of this process's handovers.
 func (k *LogKeeper) Handed(charter ledger.Charter, f logs.File) (enough bool, lacking []ident.PublicKey) {
-	k.with(charter.ID(), func(s *state) { enough = s.waived[f.Name] })
 	lacking = k.lacking(charter, f)
-	return enough || k.areEnough(charter, len(lacking)), lacking
+	return k.areEnough(charter, len(lacking)), lacking
 }
 
 // lacking returns the other members that are not known to have a copy of a file.
@@ -84,7 +83,6 @@ func (k *LogKeeper) handOver(ctx context.Context, vault ident.CID) error {
 	if leaves {
 		return errors.Join(err, k.leave(ctx, vault))
 	}
-	k.with(vault, func(s *state) { s.waived = nil })
 	return errors.Join(err, k.heal(ctx, vault))
 }
 

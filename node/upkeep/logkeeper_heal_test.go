@@ -200,7 +200,7 @@ func plant(t *testing.T, b *nodetest.Bench, signer ledgertest.Member, log logs.N
 
 // The members have no room for the files of an earlier epoch, which other operators have given to the leaving node.
 func TestRefusedCopiesKeepBackNoLogOfALeavingNode(t *testing.T) {
-	for operators, isWaived := range map[int]bool{1: true, 2: false} {
+	for _, operators := range []int{1, 2} {
 		h := newHealing(t)
 		b, k := h.nodes[0], h.keepers[0]
 		g := b.Gateway("device", ledger.Full)
@@ -227,7 +227,7 @@ func TestRefusedCopiesKeepBackNoLogOfALeavingNode(t *testing.T) {
 		for _, f := range files {
 			enough, lacking := k.Handed(b.Vault.Charter, f)
 			isOwn := f.Epoch == own.Epoch
-			if want := isOwn || isWaived; enough != want || isOwn != (len(lacking) == 0) {
+			if enough != isOwn || isOwn != (len(lacking) == 0) {
 				t.Errorf("with the copies of %d operators, %v is handed over: %v, and %d members lack it", operators, f.Name, enough, len(lacking))
 			}
 		}

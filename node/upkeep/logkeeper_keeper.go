@@ -50,7 +50,6 @@ type state struct {
 	healing         pause
 	leaving         time.Time // when this process first found the node leaving
 	given           map[version]map[ident.PublicKey]bool
-	waived          map[logs.Name]bool // copies that a leaving node does not wait for
 }
 
 // pause doubles the time between attempts. It is safe from a clock that is set back.

@@ -6,16 +6,14 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger"
 	"holdfast/node/volume"
 	"holdfast/p2p/rpc"
 	"holdfast/store/logs"
 )
 
-// This file holds the rule by which no other operator's files keep back those of a leaving node, or its drain.
+// This file holds the rule by which no other operator's files keep back those of a leaving node.
 //
 // SPEC: A leaving node gives its own files first, and then the copies, one operator's at a time. A refusal ends only that operator's turn.
 
@@ -67,10 +65,8 @@ func (k *LogKeeper) batches(ctx context.Context, vault ident.CID) (all []batch, 
 	return all, err
 }
 
-// refusal says that a member has no room for the files of an operator.
-type refusal struct{ operator, member ident.PublicKey }
-
-// leave gives all uncovered files to the other members.
+// leave gives all uncovered files to the other members. A refused copy stays owed: a liar's own limit looks like a full
+// member, and this node may have the last rows of a write.
 func (k *LogKeeper) leave(ctx context.Context, vault ident.CID) error {
 	batches, err := k.batches(ctx, vault)
 	if err != nil || len(batches) == 0 {
@@ -80,53 +76,20 @@ func (k *LogKeeper) leave(ctx context.Context, vault ident.CID) error {
 	if err != nil {
 		return err
 	}
-	var mu sync.Mutex
-	refused := map[refusal]bool{}
-	err = k.toOthers(chain, func(node ident.PublicKey) (failed error) {
+	return k.toOthers(chain, func(node ident.PublicKey) (failed error) {
 		for _, b := range batches {
 			err := k.giveAll(ctx, chain, node, b.files)
 			failed = errors.Join(failed, err)
-			mu.Lock()
-			refused[refusal{b.operator, node}] = errors.Is(err, logs.ErrFull)
-			mu.Unlock()
 			if isUnanswered(err) {
 				break
 			}
 		}
 		return failed
 	})
-	k.waive(chain.Current(), batches, refused)
-	return err
 }
 
 // isUnanswered reports whether giveAll has failed because the member is out of reach.
 func isUnanswered(err error) bool {
 	_, isRefusal := errors.AsType[*rpc.Refusal](err)
 	return err != nil && !isRefusal && !errors.Is(err, errUnread)
-}
-
-// waive notes the copies that only refusals keep from being handed over. A liar can fill its own limits at the members.
-// If more operators' copies are refused, the members are full, and this node may have the last rows of a write.
-//
-// SPEC: A copy that the members refuse for lack of room counts as handed over, if the copies of at most f operators, or of one, are refused.
-func (k *LogKeeper) waive(charter ledger.Charter, batches []batch, refused map[refusal]bool) {
-	waived, operators := map[logs.Name]bool{}, map[ident.PublicKey]bool{}
-	for _, b := range batches {
-		if b.operator.IsZero() {
-			continue
-		}
-		for _, f := range b.files {
-			lacking := k.lacking(charter, f)
-			if k.areEnough(charter, len(lacking)) {
-				continue
-			}
-			operators[b.operator] = true
-			lacking = slices.DeleteFunc(lacking, func(node ident.PublicKey) bool { return refused[refusal{b.operator, node}] })
-			waived[f.Name] = k.areEnough(charter, len(lacking))
-		}
-	}
-	if len(operators) > max(1, charter.Faults()) {
-		waived = nil
-	}
-	k.with(charter.ID(), func(s *state) { s.waived = waived })
 }
