@@ -304,7 +304,11 @@ func (n *Node) ofConfig() []Alert {
 		return []Alert{{Severity: Warning, Category: "configuration", about: nodeconfig.ConfigName, Text: nodeconfig.ErrConfig.Error(), Detail: err.Error(), Remedy: remedy.Stepf("correct node.toml before the next start; until then the node uses the settings it started with. %v shows the fault",
 			remedy.Command{"node", "doctor"})}}
 	}
-	keys := nodeconfig.ChangedKeys(n.written.Get(), n.config, current)
+	file, started := n.written.Get(), n.config
+	if cert, _ := n.policy.SignedCertificate(); cert.Zone == file.Zone { // the node follows its certificate
+		started.Zone = file.Zone
+	}
+	keys := nodeconfig.ChangedKeys(file, started, current)
 	if len(keys) == 0 {
 		return nil
 	}

@@ -112,13 +112,18 @@ func dueOf(reports []Report, circles []followrpc.Circle) []due.Step {
 		told = append(told, due.Told{Operator: r.Server.Operator, Steps: r.Due})
 		servers = append(servers, r.Server)
 	}
+	var unseated []ident.PublicKey
 	for _, c := range circles {
 		servers = slices.Concat(servers, c.Endorsers, c.Candidates)
+		unseated = append(unseated, c.Unseated...)
 	}
-	return due.Agreed(told, servers)
+	// A former member stays a candidate, although it has mostly left or died.
+	return slices.DeleteFunc(due.Agreed(told, servers), func(s due.Step) bool {
+		return s.Kind == ledger.StepSeat && slices.Contains(unseated, s.Operator)
+	})
 }
 
-// explains reports whether the overview says more of a step: who has to agree, or that a former member is gone.
+// explains reports whether the overview says more of a step: who has to agree.
 func (o Overview) explains(s due.Step) bool {
 	w, _ := o.Of(s.Operator)
 	lacksVotes := slices.ContainsFunc(o.Removals, func(r Removal) bool { return r.Key == s.Operator && r.Needed > 0 })
@@ -129,8 +134,6 @@ func (o Overview) explains(s due.Step) bool {
 		return w.Purpose == ToVote && s.Obstacle == ledger.AwaitsNewcomer
 	case ledger.StepExpel:
 		return lacksVotes
-	case ledger.StepSeat:
-		return slices.ContainsFunc(o.Unseated, func(op Operator) bool { return op.Key == s.Operator })
 	default:
 		return false
 	}

@@ -74,8 +74,8 @@ func (s Step) Next() remedy.Remedy {
 	invite := remedy.Command{"network", "invite", "NAME"}
 	switch s.Obstacle {
 	case ledger.AwaitsNewcomer:
-		ownServer := remedy.Stepf("; if its operator has another server, they admit that instead: %v", remedy.Command{"network", "admit", "NAME"})
-		return remedy.Stepf("an operator invites one, and the others admit it: %v", invite).Then("%v", ownServer.OnlyIf(s.Kind == ledger.StepDrop))
+		orOwn := prose.Mark(s.Kind == ledger.StepDrop, ", or another server of the same operator,")
+		return remedy.Stepf("the operators admit one%s with %v; if none has joined, invite one: %v", orOwn, remedy.Command{"network", "admit", "NAME"}, invite)
 	case ledger.AwaitsZone:
 		return remedy.Stepf("an operator invites a newcomer from another zone than that of %s, and the others admit it: %v", s.ByName, invite)
 	case ledger.AwaitsCandidate:

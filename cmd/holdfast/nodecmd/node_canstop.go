@@ -75,6 +75,9 @@ func printStopObstacles(a *cli.App, report drain.StopReport) {
 		case v.Unknown != "":
 			a.Printf("vault %s: %s\n", v.Vault, v.Unknown)
 		}
+		if v.LastTaker && len(v.Leaving) > 0 {
+			a.Warn("vault %s takes no backups while this node is off, since others are leaving or away: %s", v.Vault, prose.Some(v.Leaving))
+		}
 		if v.Warning != "" {
 			a.Warn("vault %s: %s", v.Vault, v.Warning)
 		}
