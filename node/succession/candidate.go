@@ -47,6 +47,10 @@ func (m *Manager) askToPrepare(ctx context.Context, chain ledger.Chain, s ledger
 	}
 	ctx, cancel := context.WithTimeout(ctx, members.AskLimit)
 	defer cancel()
+	// A rebuilt server answers under the same node key, and cannot take the old one's vote.
+	if _, err := m.Directory.Certificate(ctx, s); err != nil {
+		return err
+	}
 	return m.Nodes.Prepare(ctx, s.Node, own)
 }
 

@@ -75,10 +75,10 @@ func (m *Manager) confirmLargerQuorum(ctx context.Context, chain ledger.Chain, f
 func (m *Manager) isAnyPrepared(ctx context.Context, chain ledger.Chain, candidates []ledger.Server) bool {
 	var asked []ledger.Member
 	for _, c := range candidates {
-		asked = append(asked, ledger.Member{Node: c.Node})
+		asked = append(asked, ledger.Member{Operator: c.Operator, Name: c.Name, Node: c.Node, Certified: c.Certified})
 	}
 	answers := poll.Gather(ctx, asked, poll.Wait{Enough: 1, Limit: members.AskLimit}, func(ctx context.Context, c ledger.Member) (struct{}, error) {
-		return struct{}{}, m.askToPrepare(ctx, chain, ledger.Server{Node: c.Node})
+		return struct{}{}, m.askToPrepare(ctx, chain, c.Server())
 	})
 	return poll.Succeeded(answers) > 0
 }

@@ -331,6 +331,17 @@ func TestQuorumRisesOnlyForTwoCandidates(t *testing.T) {
 	})
 }
 
+func TestRebuiltCandidateIsNoSecondOne(t *testing.T) {
+	onStreet(t, 4, func(s *street) {
+		rebuilt := s.welcome()
+		s.await("its admission", rotation, func() bool { return s.isCandidate(rebuilt) })
+		s.rebuild(rebuilt)
+		newcomer := s.welcome()
+		s.await("the newcomer's admission", rotation, func() bool { return s.isCandidate(newcomer) })
+		s.stays("the other candidate's server is gone", rotation)
+	})
+}
+
 // refusesToEndorse is refuses for a driver that checks nothing itself.
 func (s *street) refusesToEndorse(step ledger.Step) {
 	s.t.Helper()
