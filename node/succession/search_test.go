@@ -50,7 +50,7 @@ type search struct {
 // TestSearch drives the real stores, judges and drivers through accidents and lies. After each event, the vault must
 // come to rest with members that all answer. The seed fixes the events, but not the keys or the order of goroutines:
 //
-//	go test -tags slow ./node/succession -run TestSearch -seed 7 -rounds 4 -v
+//	go test -tags slow ./node/succession -run TestSearch -cpu 1 -seed 7 -rounds 4 -v
 func TestSearch(t *testing.T) {
 	random := rand.New(rand.NewPCG(*seed, 0))
 	kinds := len(new(search).events())

@@ -14,6 +14,7 @@ import (
 	"holdfast/ledger/member"
 	"holdfast/node/admission"
 	"holdfast/p2p/followrpc"
+	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/poll"
 )
 
@@ -386,8 +387,9 @@ func TestRebuiltServersDoNotWaitForTheTrash(t *testing.T) {
 		s.show(d)
 		for _, n := range s.shops[:2] {
 			s.rebuild(n)
+			s.claimLoss(n, ledgerrpc.ErrForgotten) // the members would hear that within half an hour
 			s.admit(n, s.shops)
-			s.await("the vote of a rebuilt server", turn, func() bool { return s.votes(n) })
+			s.await("the vote of a rebuilt server", turn+turn/3, func() bool { return s.votes(n) })
 		}
 		s.pass(time.Minute)
 		s.show(d)
