@@ -338,11 +338,21 @@ func (s *street) checkChains() {
 	}
 }
 
+// mayDrive reports whether the driver of a turn runs, and no member has barred it.
+func (s *street) mayDrive(t ledger.Turn) bool {
+	bars := func(n *shop) bool {
+		return n.do(func(store *member.Store) error {
+			return store.CheckDriver(s.vault, t.Driver.Node, ledger.Draft{Created: ledger.Millis(t.Start)})
+		}) != nil
+	}
+	return slices.Contains(s.voters(), s.shopOf(t.Driver.Node)) && !slices.ContainsFunc(s.voters(), bars)
+}
+
 // mandateFor has the next driver get a mandate for a newcomer's admission, before its own loop does anything.
 func (s *street) mandateFor(newcomer *shop) (*drive, ident.Signed) {
 	s.t.Helper()
 	next := s.charter().Turn(s.now().Add(turn))
-	for !slices.Contains(s.voters(), s.shopOf(next.Driver.Node)) {
+	for !s.mayDrive(next) {
 		next = s.charter().Turn(next.End)
 	}
 	s.pass(next.Start.Sub(s.now()))
