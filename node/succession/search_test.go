@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/admission"
+	"holdfast/p2p/followrpc"
 )
 
 var (
@@ -166,17 +167,29 @@ func (s *search) stepLimit() time.Duration {
 	return limit
 }
 
+// lacksHolder reports whether a member says that a removal waits for a newcomer. A candidate already holds shards, so it
+// does not make up for the holder that goes.
+func (s *search) lacksHolder() bool {
+	awaitsNewcomer := func(step followrpc.DueStep) bool {
+		return step.Kind == ledger.StepExpel && step.Obstacle == ledger.AwaitsNewcomer
+	}
+	return slices.ContainsFunc(s.running(), func(n *shop) bool { return slices.ContainsFunc(n.manager.Due(s.vault), awaitsNewcomer) })
+}
+
 // awaitHealth waits until all members answer and want to stay. As the alarms advise, the operators admit one
-// newcomer whenever no candidate could take a vote.
+// newcomer for a step, if no candidate could take a vote or too few holders would be left.
 func (s *search) awaitHealth() {
 	s.t.Helper()
 	for unwell := s.unwell(); unwell > 0; unwell = s.unwell() {
 		hasReturned := func(c ledger.Server) bool { return admission.HasVoted(s.chainOf(s.vault), c.Operator) }
-		if !slices.ContainsFunc(slices.DeleteFunc(slices.Clone(s.charter().Candidates), hasReturned), s.isFit) {
-			s.newcomer()
-		}
+		hasCandidate := slices.ContainsFunc(slices.DeleteFunc(slices.Clone(s.charter().Candidates), hasReturned), s.isFit)
+		hasAdmitted := false
 		limit := s.stepLimit()
 		for waited := time.Duration(0); s.unwell() >= unwell; waited += turn / 3 {
+			if !hasAdmitted && (!hasCandidate || s.lacksHolder()) {
+				s.newcomer()
+				hasAdmitted = true
+			}
 			if waited > limit {
 				s.fail(holdsNothingUp, "no step within %v", limit)
 			}
