@@ -186,7 +186,8 @@ func (s *search) awaitHealth() {
 		hasAdmitted := false
 		limit := s.stepLimit()
 		for waited := time.Duration(0); s.unwell() >= unwell; waited += turn / 3 {
-			if !hasAdmitted && (!hasCandidate || s.lacksHolder()) {
+			needsNewcomer := !hasCandidate || s.lacksHolder()
+			if needsNewcomer && !hasAdmitted {
 				s.newcomer()
 				hasAdmitted = true
 			}
