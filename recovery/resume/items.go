@@ -23,6 +23,9 @@ type Item struct {
 	settings.Settings        // with that one thing
 }
 
+// HasLog reports whether the item is a job that has kept the log of a database.
+func (item Item) HasLog() bool { return len(item.Jobs) > 0 && item.Jobs[0].HasLog() }
+
 // CopyID returns the ID of the item for an off-site copy.
 func CopyID(address string) string { return "copy:" + address }
 
@@ -35,7 +38,7 @@ func ItemsOf(s settings.Settings) (all []Item) {
 		add(Routes, "the alarm routes", settings.Settings{Notify: s.Notify})
 	}
 	for _, j := range s.Jobs {
-		add("job:"+j.Name, "job "+j.Name, settings.Settings{Jobs: []settings.Job{j}})
+		add("job:"+j.Name, "job "+j.Name+prose.Mark(j.HasLog(), " with its database's log (for that: holdfast setup --continuous)"), settings.Settings{Jobs: []settings.Job{j}})
 	}
 	for _, c := range s.Copies {
 		add(CopyID(c.Address), "the off-site copy at "+c.Address, settings.Settings{Copies: []settings.Copy{c}})
@@ -94,6 +97,8 @@ func (b Book) Pending() (all []Pending, err error) {
 // IsDoneBy reports whether a machine with some settings does all that the item did, apart from some keys of a job.
 func (item Item) IsDoneBy(here settings.Settings, ignored ...string) bool {
 	switch {
+	case item.HasLog():
+		return slices.ContainsFunc(here.Jobs, func(j settings.Job) bool { return j.HasLog() && j.Stream() == item.Jobs[0].Stream() })
 	case len(item.Jobs) > 0:
 		return slices.ContainsFunc(here.Jobs, func(j settings.Job) bool { return covers(j.Keys, item.Jobs[0].Keys.Without(ignored...)) })
 	case len(item.Copies) > 0:

@@ -92,6 +92,10 @@ func jobOf(h local.Home, j jobs.Job, sharesRoutes bool) Job {
 		if k.Name == "vault" || setting.IsDefault() || k.IsRoute() && sharesRoutes && !setting.IsOwn() {
 			continue
 		}
+		if strings.HasPrefix(k.Name, jobs.LogPrefix) {
+			out.Keys = append(out.Keys.Without(logKey), Key{Name: logKey, Withheld: true})
+			continue
+		}
 		for i, v := range k.Values {
 			if setting.NamesFiles() && v != "" {
 				k.Values[i] = absolute(j.Dir(), v)

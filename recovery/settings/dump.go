@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"holdfast/internal/lazy"
+	"holdfast/vault/jobs"
 )
 
 // The products that setup writes dumps for.
@@ -46,6 +47,7 @@ func DumpOf(command []string) (d Dump, generated bool) {
 	case isProgram(command[0], "mariadb-dump", "mysqldump"):
 		d.Product, server = MySQL, mysqlServer()
 		others = strings.Fields("--single-transaction --routines --events --hex-blob --max-allowed-packet=1G --all-databases --dump-history --set-gtid-purged=OFF")
+		others = append(others, jobs.BaseFlags)
 	default:
 		return Dump{}, false
 	}

@@ -105,6 +105,15 @@ func (j Job) Paths() []string { return j.Keys.Values("paths") }
 // Stream returns the file name of the job's dump; empty for a job of paths.
 func (j Job) Stream() string { return strings.Join(j.Keys.Values("stdin-name"), "") }
 
+// logKey stands for all keys of a database's log, and has no value. They fit only the lost server and its gateway.
+const logKey = "log.client"
+
+// HasLog reports whether the job has kept the log of a database. Only setup --continuous makes such a job again.
+func (j Job) HasLog() bool {
+	_, has := j.Keys.Find(logKey)
+	return has
+}
+
 // Dump returns the server whose dump the job stores, if its command is one that setup writes.
 func (j Job) Dump() (d Dump, generated bool) { return DumpOf(j.Keys.Values("command")) }
 

@@ -89,6 +89,17 @@ func TestGeneratedDumpsTravelWhole(t *testing.T) {
 	}
 }
 
+func TestLogTravelsOnlyAsAFact(t *testing.T) {
+	const job = "[jobs.a]\ncommand = ['mysqldump', '--all-databases', '$HOLDFAST_BASE_FLAGS']\nstdin-name = 'a.sql'\n" +
+		"log = { client = 'mysql -ps3cr3t', folder = '/s3cr3t', key-file = '/s3cr3t.key', every = '1s' }\n"
+	for _, text := range []string{job, OptIn + " = true\n" + job} {
+		s := collected(t, text, "s3cr3tw0rd")
+		if _, isDump := s.Jobs[0].Dump(); !isDump || !s.Jobs[0].HasLog() || strings.Contains(fmt.Sprint(s), "s3cr3t") {
+			t.Errorf("%s\ntravels as %+v", text, s)
+		}
+	}
+}
+
 func TestWhatDoesNotFitIsCounted(t *testing.T) {
 	s, r := Settings{Jobs: []Job{{Name: "shop", Keys: Keys{}.With("paths", "/srv")}}}, rand.New(rand.NewPCG(seeded.Seed(t), 2))
 	for range 5000 {

@@ -140,7 +140,7 @@ type section struct {
 
 func (s section) read(prefix string, table map[string]any) error {
 	for _, name := range slices.Sorted(maps.Keys(table)) {
-		if inner, ok := table[name].(map[string]any); ok && prefix == "" && (name == "keep" || name == "notify") {
+		if inner, ok := table[name].(map[string]any); ok && prefix == "" && slices.Contains([]string{"keep", "log", "notify"}, name) {
 			if err := s.read(name+".", inner); err != nil {
 				return err
 			}

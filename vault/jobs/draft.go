@@ -43,6 +43,7 @@ type NewJob struct {
 	IgnoreFile string   `toml:"ignore-file,omitempty"`
 	Schedule   string   `toml:"schedule,omitempty"`
 	Keep       Keep     `toml:"-"`
+	Log        LogKeys  `toml:"-"`
 }
 
 // OpenDraft reads a configuration, whose path is absolute. The file may be missing, or have only comments.
@@ -69,6 +70,9 @@ func (d Draft) WithJob(j NewJob) (Draft, error) {
 		keys = fmt.Appendf(keys, "keep = { within = \"%dd\", monthly = %d, hold = true }\n", j.Keep.Days, j.Keep.Monthly)
 	}
 	next, err := d.withTable("jobs."+j.Name, keys)
+	if err == nil && j.Log != (LogKeys{}) {
+		next, err = next.WithEdits(j.Log.Edits(j.Name)...)
+	}
 	if err != nil {
 		return d, err
 	}

@@ -20,6 +20,7 @@ type Job struct {
 	Name, File string
 	Schedule   Schedule      // zero if it has none
 	Timeout    time.Duration // zero for no limit
+	Log        LogKeys       // with absolute paths
 	settings   map[string]Setting
 }
 
@@ -119,7 +120,8 @@ func (j *Job) finish() (err error) {
 			return fmt.Errorf("timeout: %w", err)
 		}
 	}
-	return nil
+	j.Log, err = j.readLogKeys()
+	return err
 }
 
 // Has reports whether a key is given or has a default. Its list may be empty.

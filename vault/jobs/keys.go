@@ -112,6 +112,15 @@ func keys() []key {
 		{name: "unmount", runs: true},
 		// Whether handwritten commands are stored in the vault whole, with any password in them; see docs/guides/recovery.md.
 		{name: "commands-in-vault", form: boolean, shared: true},
+		// A shell command that reads SQL, such as `psql -XqAt` or `mysql -NBn`. With the keys of `log`, a service keeps every second of
+		// a database, and `command` writes the base; see docs/guides/databases.md.
+		{name: "log.client", runs: true},
+		// The folder with the server's log files.
+		{name: "log.folder", file: true},
+		// The file with the key to the log's bucket, from `s3 key add NAME --for-log`.
+		{name: "log.key-file", file: true},
+		// The least time between two records of the log, from `1s` to `60s`. Default: [holdfast/vault/jobs.DefaultLogEvery].
+		{name: "log.every"},
 		// Keep this many of the newest snapshots; see docs/guides/deleting.md.
 		{name: "keep.last",
 			flag: Flag{Short: "l", Usage: "keep the last N snapshots; unlimited or -1 keeps all, in every --keep flag that takes a count"}},

@@ -35,7 +35,8 @@ A job has paths, or a command (a list of words) with stdin-name.
 %s
 
 schedule takes times such as "mon-fri 03:30, 15:30", a cron expression, or a list of these.
-keep has forget's rules without "keep-", and hold. notify has the route flags of watch,
+keep has forget's rules without "keep-", and hold. log has client, folder, key-file and every,
+for the log of a database; setup --continuous writes it. notify has the route flags of watch,
 and in a job ping-start, ping-success and ping-failure. vault, host, timeout, retry-lock, the
 limits and notify may also stand at the top, for all jobs. Relative paths begin at the file's folder.`
 

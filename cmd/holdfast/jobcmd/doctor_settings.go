@@ -43,7 +43,9 @@ func (e *examination) travelling(files ...string) {
 	for _, j := range carried.Jobs {
 		hasChosen := j.Keys.Values(settings.OptIn) != nil
 		isSettled = isSettled || hasChosen
-		e.withheld(j.Keys, " of job "+j.Name, hasChosen)
+		if !j.HasLog() { // setup writes such a job anew
+			e.withheld(j.Keys, " of job "+j.Name, hasChosen)
+		}
 	}
 	e.withheld(carried.Notify, "", isSettled)
 }

@@ -38,6 +38,11 @@ func (s *resumer) resumeReviewed(ctx context.Context, record resume.Record) erro
 
 // resumeItem takes over one accepted item. If that fails, the item stays open, and setup goes on.
 func (s *resumer) resumeItem(ctx context.Context, item resume.Item, drafted bool) (err error) {
+	if item.HasLog() {
+		s.session.step(resumeStepName, stateSkipped, "Not resumed yet: job %s, because the log of a database is set up anew for each server.", item.Jobs[0].Name)
+		s.session.todo("continuous", "Once the recovered database runs, keep every second of it again:", s.session.command("setup", "--continuous"))
+		return nil
+	}
 	keys := item.Notify
 	if len(item.Jobs) > 0 {
 		keys = item.Jobs[0].Keys

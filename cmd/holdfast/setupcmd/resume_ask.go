@@ -139,6 +139,8 @@ func (s *resumer) offerItem(ctx context.Context, item resume.Item, drafted bool)
 		return s.plan.Successor().Finish(item.ID)
 	case answer != answerYes && answer != "y":
 		return nil
+	case item.HasLog(): // none of its values is needed
+		return s.resumeItem(ctx, item, drafted)
 	}
 	if len(item.Jobs) > 0 && item.Jobs[0].Stream() != "" {
 		if loaded, err := s.session.confirmOr(ctx, "Have you loaded its last dump into the database?", "no"); !loaded {
