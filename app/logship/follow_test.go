@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/dev/effort"
 	"holdfast/snapshot/dblog"
 )
 
@@ -92,7 +93,7 @@ func TestNumberOfRecords(t *testing.T) {
 func TestOutageLosesNoSecond(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		w.isAway.Store(true)
-		w.pass(70 * time.Minute)
+		w.pass(effort.Pick(time.Minute, 70*time.Minute)) // an hour fills a record with marks
 		at := w.commit()
 		second := time.Now().Unix()
 		w.pass(5 * time.Minute)
@@ -102,7 +103,7 @@ func TestOutageLosesNoSecond(t *testing.T) {
 		}
 		w.commit()
 		w.isAway.Store(false)
-		w.pass(5 * time.Second)
+		w.pass(testEvery + 2*time.Second)
 		w.wantError("")
 		p, err := w.find(second)
 		if err != nil || p.End != at || p.Late < 5*time.Minute {

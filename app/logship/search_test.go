@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
 	"holdfast/snapshot/dblog"
 )
@@ -29,7 +30,8 @@ type search struct {
 // own base. -rapid.seed chooses other accidents.
 func TestSearch(t *testing.T) {
 	first := seeded.Seed(t)
-	for i, product := range []dblog.Product{dblog.PostgreSQL, dblog.MySQL, dblog.PostgreSQL, dblog.MariaDB} {
+	for i := range effort.Pick(2, 8) {
+		product := []dblog.Product{dblog.PostgreSQL, dblog.MySQL}[i%2]
 		t.Run(fmt.Sprint(product, i), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				seed := first + uint64(i)

@@ -13,6 +13,8 @@ import (
 const (
 	// putTime is how long the gateway may take for one record.
 	putTime = 2 * time.Minute
+	// inOutage spaces the attempts once they have failed for a while, since each reads a whole record.
+	inOutage = 4 * time.Second
 	// jitter keeps a mark that comes a moment early from waiting for the next.
 	jitter = time.Second / 2
 	// The service warns of its clock before its marks cease to count.
@@ -21,7 +23,8 @@ const (
 )
 
 func (f *follower) sendRecords(ctx context.Context) {
-	var lastNews, lastRecord time.Time
+	var lastNews time.Time
+	lastRecord := time.Now()
 	for {
 		select {
 		case <-f.marked:
@@ -45,6 +48,9 @@ func (f *follower) sendRecords(ctx context.Context) {
 		}
 		f.setFault(sending, err)
 		if err != nil {
+			if time.Since(lastRecord) > 2*heartbeat {
+				pause(ctx, inOutage)
+			}
 			continue
 		}
 		lastRecord = began

@@ -21,6 +21,7 @@ try:
     import keys
     from basics import Failure, age_identity, attempt, printable, run, warn
     from buckets import Table, find_commits
+    from dblog import extract_log
     from disks import Disks
     from extract import TYPES, Extraction, make_folder
     from roots import list_roots
@@ -62,7 +63,11 @@ def parse_arguments():
     commands.add_parser("locked", help="list the locked versions, also those that their buckets no longer show").set_defaults(at=None)
     commands.add_parser("states", help="list the held states of the buckets, with their times for --at").set_defaults(at=None)
     roots = commands.add_parser("roots", help="list the pinned and published IPFS roots")
-    for command in buckets, bucket, roots:
+    log = commands.add_parser("extract-log", help="write a database's log up to a second into an empty folder, and name its base")
+    log.add_argument("database", help="its name, such as postgresql")
+    log.add_argument("target", help="a new or empty folder")
+    log.add_argument("--host", help="the machine that has sent the log, if there are several")
+    for command in buckets, bucket, roots, log:
         command.add_argument("--at", type=moment, metavar="TIME", help="as it was at this second, such as 2026-12-10T18:00:00Z")
     return parser.parse_args()
 
@@ -201,6 +206,12 @@ def list_locked(table):
 def read_buckets(arguments, vault, report):
     if arguments.command == "states":
         list_states(find_commits(vault)[0])
+        return
+    if arguments.command == "extract-log":
+        make_folder(os.path.realpath(arguments.target))
+        second, head = extract_log(vault, arguments, report)
+        server, base = printable(f"{head['server']['product']} {head['server']['major']}"), printable(head["base"]["snapshot"])
+        print(f"the log of {server} up to {date([second])} is in {printable(arguments.target)}; its base is snapshot {base[:12]}")
         return
     table = Table(vault, arguments.at, report)
     warn(f"the last change that was read is of {date([table.time // 1000])}")
