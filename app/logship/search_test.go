@@ -134,6 +134,11 @@ func (s *search) accidents() map[string]func() {
 				s.server.do(rotate)
 			})
 		},
+		"a short set-back": func() {
+			s.snapshot()
+			s.work(2 * testEvery)
+			s.withoutService(s.setBack)
+		},
 		"an outage":                 func() { s.withoutGateway(func() {}) },
 		"an outage with a purge":    func() { s.withoutGateway(on(func() { rotate(); s.server.purge() })) },
 		"a set-back in an outage":   func() { s.withoutGateway(func() { s.snapshot(); s.work(5 * time.Second); s.setBack() }) },
