@@ -13,7 +13,7 @@ import (
 func tasks() []anyTask {
 	return []anyTask{
 		ListBuckets(), MeasureBucket(), ShowQuota(), SetQuota(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
-		CreateBucket(),
+		CreateBucket(), makeLogBucket(),
 		ImportCAR(), RepairCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
 		CompactHeld(), Erase(), ShowPrefixQuota(), SetPrefixQuota(), HasObjects(), commitWrites(), writeRevocations(),
 	}

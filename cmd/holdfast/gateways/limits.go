@@ -12,6 +12,3 @@ const StopTime = 25 * time.Second
 // SoftMemory returns the heap's limit. It leaves room in the budget, or below 500 MB, for the program, the table's
 // mapped pages and buffers outside the heap.
 func SoftMemory() int64 { return memory.Pick[int64](64<<20, 104<<20, 352<<20) }
-
-// S3Listen is where the S3 door listens by default.
-const S3Listen = "127.0.0.1:9000"

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"holdfast/cmd/holdfast/cli"
-	"holdfast/cmd/holdfast/gateways"
+	"holdfast/gateway"
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/system/sockets"
@@ -35,7 +35,7 @@ type Disposable func(listen string) (serve func(context.Context, *cli.App) error
 // demoS3 serves a new vault on a new network until ctx ends, and then removes both.
 func demoS3(ctx context.Context, a *cli.App, disposable Disposable, listen string) (err error) {
 	if listen == "" {
-		listen = freeOrAny(ctx, gateways.S3Listen)
+		listen = freeOrAny(ctx, gateway.S3Listen)
 	}
 	serve, err := disposable(listen)
 	if err != nil {

@@ -136,7 +136,7 @@ func (f derivation) deriveOne(ctx context.Context, a *cli.App, d *deriver, place
 		endpoint := ""
 		if config, err := gateways.Config(a); f.secret == "" && err == nil {
 			running, _ := gateway.Running(ctx, config.Home, config.Name)
-			endpoint = cmp.Or(running.Doors[gateway.S3Door], "http://"+gateways.S3Listen)
+			endpoint = cmp.Or(running.Doors[gateway.S3Door], "http://"+gateway.S3Listen)
 		}
 		a.Printf("# derived key with the rights %s:%s, until %s\n", m.Allow, m.Prefix, typed.FormatTime(time.Time(m.End)))
 		printVariables(a, m.ID, m.Secret, endpoint)

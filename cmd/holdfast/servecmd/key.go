@@ -72,12 +72,24 @@ type newKey struct {
 
 func keyAdd(a *cli.App) *cobra.Command {
 	var f newKey
+	var forLog logKeyFlags
 	c := &cobra.Command{
 		Use: "add NAME", Short: "make an access key, and print it once", Args: cli.Exactly(1),
 		Long: "A right is ACTIONS[:BUCKET[/PREFIX]]. The actions are read, list, write, delete and admin, or all;\n" +
 			"none implies another. Without --allow and --create-buckets, the key may do everything.",
-		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 key add website --allow read,list:photos/public/",
+		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 key add website --allow read,list:photos/public/\n" +
+			"  holdfast s3 key add postgresql --for-log > log-key.toml",
 		RunE: func(c *cobra.Command, args []string) error {
+			if forLog.isAsked {
+				r, err := forLog.request(c, args[0])
+				if err != nil {
+					return err
+				}
+				return addLogKey(c.Context(), a, r)
+			}
+			if forLog.endpoint != "" || forLog.quota != "" { // the key would get all rights
+				return exit.Usagef("--endpoint and --quota need --for-log")
+			}
 			k, err := f.key(a, args[0])
 			if err != nil {
 				return err
@@ -98,10 +110,11 @@ func keyAdd(a *cli.App) *cobra.Command {
 			if f.secret != "" {
 				k.Secret = ""
 			}
-			return printKey(a, k, cmp.Or(running.Doors[gateway.S3Door], "http://"+gateways.S3Listen))
+			return printKey(a, k, cmp.Or(running.Doors[gateway.S3Door], "http://"+gateway.S3Listen))
 		},
 	}
 	f.rightsFlags(c)
+	forLog.add(c)
 	c.Flags().StringVar(&f.id, "id", "", "with --secret-file: keep this access key ID of another service (default: a random one)")
 	c.Flags().StringVar(&f.secret, "secret-file", "", "with --id: `file` with the secret to keep; - for standard input")
 	return c

@@ -76,7 +76,7 @@ func serveS3(a *cli.App, makeVault VaultMaker, update UpdateCopies) *cobra.Comma
 func (update UpdateCopies) Disposable(listen string) (func(context.Context, *cli.App) error, error) {
 	p, d := process{updateCopies: update, stop: time.Second, disposable: true}, s3Door{addressFlags: addressFlags{listen: listen}}
 	if _, err := d.address(); err != nil {
-		return nil, exit.BadValue("listen", fmt.Errorf("%q is not a loopback address with a port, such as %s", listen, gateways.S3Listen))
+		return nil, exit.BadValue("listen", fmt.Errorf("%q is not a loopback address with a port, such as %s", listen, gateway.S3Listen))
 	}
 	return func(ctx context.Context, a *cli.App) error { return p.run(ctx, a, &d) }, nil
 }
@@ -91,7 +91,7 @@ type s3Door struct {
 }
 
 func (d *s3Door) flags(c *cobra.Command) {
-	d.add(c, gateways.S3Listen)
+	d.add(c, gateway.S3Listen)
 	c.Flags().StringArrayVar(&d.domains, "domain", nil, "host `name` of the endpoint, so that BUCKET.NAME selects a bucket; can be repeated")
 	c.Flags().BoolVar(&d.anonymous, "anonymous", false, "let requests without a key read what an ACL or a bucket policy makes public")
 	c.Flags().StringVar(&d.accessLog, "access-log", "", "append a line for each request to this `file`; - for standard error")
