@@ -81,12 +81,13 @@ type Gateway struct {
 	public     *aclSearch // nil unless that door serves requests without a key
 	wasPublic  []string   // the buckets that the last gateway of the profile has named as public
 
-	store    atomic.Pointer[bucketvault.Store]  // nil until it has opened
-	present  atomic.Pointer[bucketvault.Store]  // follows the writer while store shows the past; otherwise nil
-	why      atomic.Pointer[string]             // the store has not opened
-	strict   atomic.Int64                       // the charter's limit of strict holds, in nanoseconds
-	expires  atomic.Bool                        // the charter has automatic expiry
-	lapse    atomic.Pointer[failure.LapseError] // nil while the device has its rights
+	store    atomic.Pointer[bucketvault.Store]    // nil until it has opened
+	present  atomic.Pointer[bucketvault.Store]    // follows the writer while store shows the past; otherwise nil
+	why      atomic.Pointer[string]               // the store has not opened
+	strict   atomic.Int64                         // the charter's limit of strict holds, in nanoseconds
+	expires  atomic.Bool                          // the charter has automatic expiry
+	lapse    atomic.Pointer[failure.LapseError]   // nil while the device has its rights
+	logs     atomic.Pointer[map[string]time.Time] // the last write of each database's log, unless its silence is accepted
 	stopping atomic.Bool
 
 	board        *board
@@ -226,6 +227,9 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	})
 	g.work.Go("revocations", func(ctx context.Context) error { return g.keepRevocations(ctx, s) })
 	g.work.Go("public", func(ctx context.Context) error { return g.watchPublic(ctx, s) })
+	if !g.cfg.ReadOnly || g.cfg.trustee {
+		g.work.Go("logs", func(ctx context.Context) error { return g.watchLogs(ctx, s) })
+	}
 	if g.cfg.trustee {
 		g.work.Go("long past", func(ctx context.Context) error { return g.checkLongPast(ctx, s) })
 	}

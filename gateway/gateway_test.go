@@ -124,6 +124,7 @@ func TestGatewayWaitsForTheNetworkAndRunsTasks(t *testing.T) {
 	if got, _ := get(t, g.AdminURL()+"/metrics", "example.com"); got != http.StatusForbidden {
 		t.Errorf("a foreign host name: %d", got)
 	}
+	checkLog(t, g)
 	checkTasks(t, client)
 	checkMonitor(t, g)
 }
@@ -166,6 +167,7 @@ func checkTasks(t *testing.T, client *Client) {
 func TestMetricReference(t *testing.T) {
 	var s Status
 	s.Commit.Time = time.Unix(1e9, 0)
+	s.LogAges = map[string]time.Duration{"postgresql": time.Second}
 	m := newMeters(func() Status { return s }, "test")
 	m.count(s3.Record{Operation: "GetObject", Status: 200})
 	served, err := reference.Gathered(m.registry)

@@ -91,6 +91,11 @@ func (g statusMetrics) Collect(to chan<- prometheus.Metric) {
 	if !s.Commit.Time.IsZero() {
 		gauge("holdfast_gateway_last_commit_timestamp_seconds", "Certified time of the newest commit.", float64(s.Commit.Time.Unix()))
 	}
+	logAge := prometheus.NewDesc("holdfast_gateway_log_age_seconds",
+		"Time since the last record of a database's log arrived. It is absent while the silence is accepted.", []string{"database"}, nil)
+	for database, age := range s.LogAges {
+		to <- prometheus.MustNewConstMetric(logAge, prometheus.GaugeValue, age.Seconds(), database)
+	}
 	counter("holdfast_gateway_records_total", "Records that have become durable.", s.Records)
 	counter("holdfast_gateway_commits_total", "Commits.", s.Commits)
 	counter("holdfast_gateway_commit_failures_total", "Attempts to commit that have failed.", s.CommitFailures)

@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/concern"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
+	"holdfast/snapshot/dblog"
 	"holdfast/vault/buckets/bucketview"
 )
 
@@ -102,13 +103,21 @@ func (r *refusals) concerns(v table.View, now time.Time) (all []concern.Concern,
 			delete(r.buckets, name)
 			continue
 		}
-		all = append(all, concern.Concern{
-			Kind: bucketview.GatewayQuota, Key: name, Severity: concern.Warning,
-			Subject: fmt.Sprintf("uploads to bucket %s were refused, because they did not fit its quota of %s", name, prose.FormatSize(q.Limit)),
-		}.With(remedy.Stepf("see what takes the space with %v", remedy.Command{"bucket", "du", name}),
-			remedy.Stepf("delete until a tenth is free, or allow more with %v", remedy.Command{"bucket", "quota", name, "SIZE"})))
+		all = append(all, atQuota(name, q.Limit))
 	}
 	return all, nil
+}
+
+func atQuota(name string, limit int64) concern.Concern {
+	c := concern.Concern{Kind: bucketview.GatewayQuota, Key: name, Severity: concern.Warning}
+	if database, isLog := dblog.DatabaseOf(name); isLog {
+		c.Subject = fmt.Sprintf("the log of database %s has little or nothing left of its quota of %s, and stops when that is used up", database, prose.FormatSize(limit))
+		double := fmt.Sprintf("%dGiB", 2*max(1, limit>>30))
+		return c.With(remedy.Stepf("allow more with %v", remedy.Command{"bucket", "quota", name, double}))
+	}
+	c.Subject = fmt.Sprintf("uploads to bucket %s were refused, because they did not fit its quota of %s", name, prose.FormatSize(limit))
+	return c.With(remedy.Stepf("see what takes the space with %v", remedy.Command{"bucket", "du", name}),
+		remedy.Stepf("delete until a tenth is free, or allow more with %v", remedy.Command{"bucket", "quota", name, "SIZE"}))
 }
 
 // checkQuotas reports the buckets that are at their quotas. A table that cannot be read decides nothing.

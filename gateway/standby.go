@@ -15,6 +15,7 @@ import (
 	"holdfast/bucket/table"
 	"holdfast/bucket/tablestore"
 	"holdfast/gateway/bucketvault"
+	"holdfast/health/lossalarm"
 	"holdfast/internal/concern"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
@@ -121,7 +122,7 @@ func (g *Gateway) checkKeys(s Status, past *spells) {
 // leaveToWriter drops the concerns that only the writer can judge, and does not tell that they have ended.
 func (g *Gateway) leaveToWriter() {
 	dropped := g.board.keepOnly(bucketview.GatewayChanged, bucketview.GatewayKeys,
-		bucketview.GatewayLost, bucketview.GatewayUnwritable, bucketview.GatewayReplaced)
+		bucketview.GatewayLost, bucketview.GatewayUnwritable, bucketview.GatewayReplaced, lossalarm.LogSilent)
 	g.saving.Lock()
 	dropped = dropped || !g.unheld.IsZero()
 	g.saving.Unlock()

@@ -2,6 +2,8 @@ package gateway
 
 import (
 	"errors"
+	"time"
+
 	"holdfast/bucket/table"
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/concern"
@@ -16,6 +18,8 @@ type Status struct {
 	Ready bool
 
 	Concerns []concern.Concern // the most severe first
+	// LogAges has the time since the last record of each database's log. It lacks those whose silence is accepted.
+	LogAges map[string]time.Duration
 }
 
 // Status returns the present state. It does not wait for the network.
@@ -26,6 +30,12 @@ func (g *Gateway) Status() Status {
 	}
 	s := Status{Stats: store.Stats(), Open: true, Concerns: g.board.look(g.now()).Concerns}
 	s.Ready = !g.stopping.Load() && !store.Defers() && (s.Writable || s.Full && !s.Stale || g.cfg.ReadOnly && s.Loaded)
+	if logs := g.logs.Load(); logs != nil {
+		s.LogAges = map[string]time.Duration{}
+		for database, written := range *logs {
+			s.LogAges[database] = max(0, g.now().Sub(written))
+		}
+	}
 	if lapse := g.lapse.Load(); lapse != nil && !errors.Is(s.Trouble, tablestore.ErrOtherWriter) {
 		if s.Trouble, s.Standby = lapse, false; !s.Writable { // the nodes refuse the device, which the store takes for silence
 			s.Why = lapse.Error()

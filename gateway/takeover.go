@@ -12,6 +12,7 @@ import (
 	"holdfast/gateway/bucketaccess"
 	"holdfast/gateway/bucketvault"
 	"holdfast/internal/remedy"
+	"holdfast/snapshot/dblog"
 )
 
 // A takeover at a named time rewinds all buckets. This file holds it to the rule of every rewind.
@@ -62,7 +63,7 @@ func (c Config) closeAgain(ctx context.Context, s *bucketvault.Store, former tab
 		if text := closed.RulesText(b.Name); text != "" {
 			c.Options.Warn(text)
 		}
-		if closed.LimitsAccess() {
+		if _, isLog := dblog.DatabaseOf(b.Name); closed.LimitsAccess() && !isLog { // a log is never rewound
 			reopen := c.forWriter(remedy.Command{"bucket", "rewind", b.Name, "--to", c.At.Local().Format(time.RFC3339), "--reopen"})
 			c.Options.Warn(fmt.Sprintf("bucket %s is less open than at that time, since a takeover opens nothing. "+
 				"--reopen also opens what you have closed on purpose: %s. Only if you want all of that: %s",

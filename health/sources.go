@@ -27,6 +27,7 @@ func sources() []source {
 	return []source{
 		{kinds: bucketview.GatewayKinds(), read: bucketview.GatewayConcerns},
 		{kinds: []concern.Kind{lossalarm.TrusteeLoss}, read: lossalarm.OfTrustee},
+		{kinds: []concern.Kind{lossalarm.LogSilent}, read: lossalarm.OfSilences},
 		{kinds: []concern.Kind{lossalarm.SuddenLoss}, ask: lossalarm.OfBackups},
 		{kinds: []concern.Kind{lossalarm.ForeignSnapshot}, ask: foreignSnapshots},
 		{kinds: []concern.Kind{ObjectsExposed}, ask: exposedObjects},

@@ -85,7 +85,9 @@ func (view *changesView) drawBars(v *vaultState) {
 		b.DeletedY = chartHeight - b.Deleted
 		b.ReplacedY = b.DeletedY - b.Replaced
 		b.Text = say("changes_bar", "time", p.FirstLoss, "deleted", int(p.Deleted), "replaced", int(p.Replaced))
-		b.URL = v.doURL("rewind", "bucket", view.Bucket, "to", fieldTime(p.FirstLoss.Add(-time.Second)))
+		if mayRewind(view.Bucket) {
+			b.URL = v.doURL("rewind", "bucket", view.Bucket, "to", fieldTime(p.FirstLoss.Add(-time.Second)))
+		}
 		view.Bars = append(view.Bars, b)
 	}
 }
@@ -95,7 +97,7 @@ func fieldTime(t time.Time) string { return t.Local().Format(time.RFC3339) }
 func (view *changesView) listAuthors(v *vaultState) {
 	for _, sum := range view.Value.Authors {
 		a := authorView{Sum: sum, Name: authorName(sum.Author)}
-		if id := sum.Author.ID; id != "" {
+		if id := sum.Author.ID; id != "" && mayRewind(view.Bucket) {
 			since := cmp.Or(sum.FirstLoss, sum.First)
 			a.URL = v.doURL("undo-changes", "bucket", view.Bucket, "key", id, "since", fieldTime(since), "until", fieldTime(sum.Last))
 		}

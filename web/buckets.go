@@ -5,6 +5,7 @@ import (
 
 	"holdfast/bucket/accesskeys"
 	"holdfast/ledger"
+	"holdfast/snapshot/dblog"
 	"holdfast/web/overview"
 )
 
@@ -16,6 +17,15 @@ type bucketsView struct {
 	NoGateway         concern
 	OnlyReads         bool   // this machine can change no bucket
 	URL               string // of the vault
+}
+
+// MayRewind reports whether the page offers to rewind a bucket.
+func (view bucketsView) MayRewind(name string) bool { return !view.OnlyReads && mayRewind(name) }
+
+// mayRewind is false for the bucket of a database's log.
+func mayRewind(name string) bool {
+	_, isLog := dblog.DatabaseOf(name)
+	return !isLog
 }
 
 // keyView has no secret.

@@ -39,6 +39,10 @@ func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 	if l.OldVault != "" {
 		row.Next = say("sudden_in_old_vault", "name", l.OldVault)
 	}
+	if l.Database != "" { // a log is never rewound
+		row.Text, row.Next = say("sudden_log", "name", l.Database), say("sudden_log_next")
+		return []concern{row}
+	}
 	if l.Before.IsZero() {
 		return []concern{row}
 	}

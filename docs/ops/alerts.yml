@@ -252,6 +252,13 @@ groups:
         annotations:
           summary: "the S3 gateway {{ $labels.instance }} refuses uploads for lack of space"
           description: "Reads and deletions go on. Ask the operators for more space; holdfast status on its machine has the details."
+      - alert: HoldfastLogSilent
+        expr: holdfast_gateway_log_age_seconds > 300
+        labels:
+          severity: critical
+        annotations:
+          summary: "the log of database {{ $labels.database }} has been silent for five minutes"
+          description: "Its newest changes cannot be restored. holdfast status on the database's machine gives the cause."
       - alert: HoldfastGatewayCritical
         expr: max by (instance) (holdfast_gateway_concerns_by_severity{severity="critical"}) > 0
         labels:

@@ -123,7 +123,9 @@ type states map[string]loss.Contents
 func (t *Trustee) seenAt(ms int64) states {
 	all := states{}
 	for name, b := range t.buckets {
-		all[name] = b.Tracker.ContentsAt(ms)
+		if !isLog(name) { // it has no sample
+			all[name] = b.Tracker.ContentsAt(ms)
+		}
 	}
 	return all
 }

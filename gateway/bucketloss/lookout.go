@@ -49,7 +49,8 @@ type tracked struct {
 	resting bool            // a person changes it
 	spots   spots           // only at a trustee
 	sources sources
-	look    *loss.Look // that is under way; may be nil
+	look    *loss.Look   // that is under way; may be nil
+	young   youngRecords // of a database's log; nil until its first listing
 
 	unsaved bool
 	saved   time.Time
@@ -87,20 +88,12 @@ func (k *lookout) judge(ctx context.Context, s *tablestore.Store, now time.Time,
 	failed = k.noteChanges(ctx, s)
 	for _, name := range slices.Sorted(maps.Keys(k.buckets)) {
 		b := k.buckets[name]
-		if isKnown := b.changed != nil && !b.touched; b.resting || isKnown && b.Tracker.Unchanged(now) {
+		if b.resting || b.isUnchanged(now) {
 			continue
 		}
-		began := time.Now()
-		look := b.Tracker.Look(now, loss.Policy{Live: true, Strict: k.strict, Lessons: book.Lessons[name]})
-		b.look = look
-		err := b.read(ctx, k.pagesOf(s, b), name, look)
-		b.look = nil
-		k.busy.Add(int64(time.Since(began)))
+		v, err := k.lookAt(ctx, s, name, now, book)
 		if err == nil {
-			f := finding{look.Finish(), name}
-			if f.Sudden != nil {
-				f.Sudden.Locks = b.locks
-			}
+			f := finding{v, name}
 			if found = append(found, f); k.afterBucket != nil {
 				k.afterBucket(f)
 			}
@@ -114,6 +107,42 @@ func (k *lookout) judge(ctx context.Context, s *tablestore.Store, now time.Time,
 		}
 	}
 	return found, failed
+}
+
+// isUnchanged takes the place of a look that would find no change, unless it returns false.
+func (b *tracked) isUnchanged(now time.Time) bool {
+	switch {
+	case b.changed == nil, b.touched:
+		return false
+	case b.young == nil:
+		return b.Tracker.Unchanged(now)
+	case !b.gone:
+		b.Log.Looked = now.UnixMilli()
+	}
+	return true
+}
+
+// lookAt judges one bucket.
+func (k *lookout) lookAt(ctx context.Context, s *tablestore.Store, name string, now time.Time, book loss.Book) (loss.Verdict, error) {
+	b, began := k.buckets[name], time.Now()
+	if isLog(name) {
+		v, err := b.readLog(ctx, k.pagesOf(s, b), name, now)
+		k.busy.Add(int64(time.Since(began)))
+		return v, err
+	}
+	look := b.Tracker.Look(now, loss.Policy{Live: true, Strict: k.strict, Lessons: book.Lessons[name]})
+	b.look = look
+	err := b.read(ctx, k.pagesOf(s, b), name, look)
+	b.look = nil
+	k.busy.Add(int64(time.Since(began)))
+	if err != nil {
+		return loss.Verdict{}, err
+	}
+	v := look.Finish()
+	if v.Sudden != nil {
+		v.Sudden.Locks = b.locks
+	}
+	return v, nil
 }
 
 // noteChanges finds out what has to be read.

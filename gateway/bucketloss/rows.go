@@ -27,6 +27,7 @@ type record struct {
 	Tracker    loss.Tracker `cbor:"tracker"`
 	Rules      [16]byte     `cbor:"rules,omitzero"`        // a hash of its lifecycle rules; zero without any
 	RulesSince int64        `cbor:"rules_since,omitempty"` // the time of the last look without these
+	Log        logCensus    `cbor:"log,omitzero"`          // in place of the others, for a database's log
 }
 
 func (w *Watch) isLoaded() bool { return w.buckets != nil && w.takeovers == w.store.Takeovers() }

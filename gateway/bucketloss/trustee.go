@@ -51,6 +51,7 @@ type Trustee struct {
 type censuses struct {
 	Read    int64 // the time of the state that the last whole look has seen, in milliseconds
 	Buckets map[string]loss.Tracker
+	Logs    map[string]logCensus `json:",omitempty"`
 }
 
 // NewTrustee goes on from the files that an earlier one has left.
@@ -67,6 +68,7 @@ func NewTrustee(bookFile, censusFile string, warn func(string)) *Trustee {
 		t.read = stored.Read
 		for name, b := range stored.Buckets {
 			t.tracker(name).Tracker = b
+			t.tracker(name).Log = stored.Logs[name]
 		}
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		warn(fmt.Sprintf("a sudden loss from before this start is not noticed: read %s: %v", censusFile, err))
@@ -138,7 +140,7 @@ func (t *Trustee) allowLonger(ctx context.Context) {
 func (t *Trustee) enter(ctx context.Context, s *tablestore.Store, found []finding) {
 	deadline := time.Now().Add(searchTime)
 	for _, f := range found {
-		if f.Sudden != nil && t.book.IsNew(f.bucket, *f.Sudden) {
+		if f.Sudden != nil && !isLog(f.bucket) && t.book.IsNew(f.bucket, *f.Sudden) {
 			since := &f.Sudden.Since.Time
 			*since = t.goBack(ctx, s, time.UnixMilli(*since), states{f.bucket: f.Sudden.Had}, deadline).UnixMilli()
 		}
@@ -169,10 +171,13 @@ func (t *Trustee) save(ctx context.Context, old time.Duration) {
 		t.changes = nil
 	}
 	if err == nil && time.Since(t.saved) >= old {
-		all := censuses{t.read, map[string]loss.Tracker{}}
+		all := censuses{t.read, map[string]loss.Tracker{}, map[string]logCensus{}}
 		for name, b := range t.buckets {
 			b.Tracker.Pack()
 			all.Buckets[name] = b.Tracker
+			if isLog(name) {
+				all.Logs[name] = b.Log
+			}
 		}
 		data, _ := json.Marshal(all) // it has only numbers, texts and bytes
 		err = atomicfile.WriteOwned(t.censusFile, data, 0o600)

@@ -49,6 +49,8 @@ type platform struct {
 	dir    string
 	stop   func() // the trustee
 	reader *tablestore.Store
+
+	trusteeSkew time.Duration // from its next start on
 }
 
 func (p *platform) Now() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) }
@@ -57,7 +59,10 @@ func (p *platform) Now() time.Time { return time.Now().Add(time.Duration(p.skew.
 type firstKeys struct {
 	*memvault.Client
 	keys []seal.Identity
+	skew time.Duration
 }
+
+func (l firstKeys) Now() time.Time { return time.Now().Add(l.skew) }
 
 func (l firstKeys) Sync(ctx context.Context) (tablestore.Standing, error) {
 	s, err := l.Client.Sync(ctx)
@@ -101,7 +106,7 @@ func (p *platform) pass(d time.Duration) { <-time.After(d) }
 
 func (p *platform) open(dir string, at time.Time) *tablestore.Store {
 	p.t.Helper()
-	c := tablestore.Config{Ledger: firstKeys{p.memory.Client(2), p.keys}, Dir: filepath.Join(p.dir, dir), At: at, Salvage: at.IsZero()}
+	c := tablestore.Config{Ledger: firstKeys{p.memory.Client(2), p.keys, p.trusteeSkew}, Dir: filepath.Join(p.dir, dir), At: at, Salvage: at.IsZero()}
 	s, err := tablestore.Open(p.t.Context(), c)
 	p.check(err)
 	return s

@@ -13,6 +13,7 @@ import (
 	"holdfast/bucket/journal"
 	"holdfast/bucket/tablestore"
 	"holdfast/gateway/bucketloss"
+	"holdfast/snapshot/dblog"
 )
 
 // Refusals of Rewind. Nothing was changed.
@@ -25,6 +26,8 @@ var (
 	ErrExposes = errors.New("the bucket is more open than at that time, so the objects that come back would be too")
 	// ErrDeleted says that a prefix has no bucket to come back into.
 	ErrDeleted = errors.New("the bucket was deleted since that time, and the rewind of a prefix does not make it again")
+	// ErrLog follows the name of a bucket that takes a database's log.
+	ErrLog = errors.New("holds a database's log, and is never rewound")
 )
 
 // Rewinding asks for a bucket as it was at a time. If it did not exist then, it is removed.
@@ -65,7 +68,10 @@ func (r Rewinding) whole() bool { return len(r.prefixes()) == 0 }
 
 func (r Rewinding) check() error {
 	partial := !r.whole() || r.keepsLaterWork()
+	_, isLog := dblog.DatabaseOf(r.Bucket)
 	switch {
+	case isLog:
+		return fmt.Errorf("bucket %s %w", r.Bucket, ErrLog)
 	case !bucket.ValidName(r.Bucket) && (partial || !bucket.Internal(r.Bucket)):
 		return bucket.ErrName
 	case slices.ContainsFunc(r.prefixes(), func(p string) bool { return !bucket.ValidPrefix(p) }):

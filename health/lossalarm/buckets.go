@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/snapshot/dblog"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/buckets/bucketview"
 )
@@ -35,7 +36,24 @@ func HappenedIn(l loss.InBucket) string {
 	if l.Bucket == roots.Bucket {
 		return happened("the IPFS store", "pinned or published root", l.Change)
 	}
+	database, isLog := dblog.DatabaseOf(l.Bucket)
+	switch {
+	case isLog && l.Change.Gone == 0:
+		return fmt.Sprintf("bucket %s, which took the log of database %s, was deleted", l.Bucket, database)
+	case isLog:
+		return fmt.Sprintf("bucket %s had %s of the last day's log deleted", l.Bucket, plural(l.Change.Gone, "record"))
+	}
 	return happened("bucket "+l.Bucket, "object", l.Change)
+}
+
+// ofLog words a loss in the bucket of a database's log. No rewind is needed, since a restore reads the bucket's history.
+func ofLog(kind concern.Kind, l loss.InBucket, database, where string) concern.Concern {
+	return concern.Concern{
+		Kind: kind, Key: l.Key(), Severity: concern.Critical,
+		Subject: HappenedIn(l) + "; its seconds can still be restored, but the log's own key cannot have done this",
+	}.With(remedy.Stepf("see which key it was with %v", remedy.Command{"history", "--bucket", l.Bucket, "--by", "key"}),
+		remedy.Stepf("%v", RestoreDatabase(database).With("--at", "TIME")).When("if the database was harmed too"),
+		remedy.Stepf("to end this alarm, run %s: %v", where, acceptOf(l)))
 }
 
 // rewindOf returns the command that undoes a loss. A whole rewind is refused once a bucket has newer locked versions.
@@ -58,6 +76,9 @@ func rewindOf(l loss.InBucket) remedy.Remedy {
 
 // InBucket returns the concern about one open loss.
 func InBucket(l loss.InBucket) concern.Concern {
+	if database, isLog := dblog.DatabaseOf(l.Bucket); isLog {
+		return ofLog(BucketLoss, l, database, "on the gateway's machine")
+	}
 	since, what := time.UnixMilli(l.Since), HappenedIn(l)
 	c := concern.Concern{
 		Kind: BucketLoss, Key: l.Key(), Severity: concern.Critical,

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/remedy"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
+	"holdfast/snapshot/dblog"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/local"
 )
@@ -68,6 +69,9 @@ func (b TrusteeBook) Each() (all []concern.Concern) {
 }
 
 func atTrustee(l loss.InBucket) concern.Concern {
+	if database, isLog := dblog.DatabaseOf(l.Bucket); isLog {
+		return ofLog(TrusteeLoss, l, database, "on this machine")
+	}
 	since := time.UnixMilli(l.Since)
 	return concern.Concern{
 		Kind: TrusteeLoss, Key: l.Key(), Severity: concern.Critical,

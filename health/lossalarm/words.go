@@ -18,6 +18,7 @@ const (
 	DropAccepted    concern.Kind = "drop_accepted" // a note that follows LocksDropped
 	FolderGone      concern.Kind = "folder_gone"   // news of a source
 	PrefixGone      concern.Kind = "prefix_gone"   // news of a bucket
+	LogSilent       concern.Kind = "log_silent"    // a database's log has got no record for five minutes
 )
 
 func plural(n int64, noun string) string { return prose.Plural(int(n), noun) }

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/health"
 	"holdfast/health/lossalarm"
+	"holdfast/snapshot/dblog"
 	"holdfast/snapshot/loss"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/oldvault"
@@ -20,7 +21,8 @@ type SuddenLoss struct {
 	Kept   bool      // that state does not expire
 
 	Bucket      string
-	OnlyMissing bool // the bucket has newer objects, and has lost only deleted ones
+	Database    string // whose log the bucket has; mostly empty
+	OnlyMissing bool   // the bucket has newer objects, and has lost only deleted ones
 
 	Host      string
 	Paths     []string
@@ -35,6 +37,7 @@ func (g *gathering) addLosses(ctx context.Context, found health.Facts) {
 	book, _ := lossalarm.BookOf(found.Status.Buckets)
 	for _, l := range book.Losses {
 		one := SuddenLoss{Key: lossalarm.InBucket(l).Key, ID: l.ID(), Change: l.Change, Kept: l.Kept, Bucket: l.Bucket, OnlyMissing: l.Newer && !l.Overwrites}
+		one.Database, _ = dblog.DatabaseOf(l.Bucket)
 		if !l.Expired {
 			one.Before = time.UnixMilli(l.Since)
 		}

@@ -15,9 +15,12 @@ import (
 	"holdfast/cmd/holdfast/column"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/gateways"
+	"holdfast/gateway/bucketpast"
+	"holdfast/health/lossalarm"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/snapshot/dblog"
 )
 
 // maxPrefixBytes limits a list of prefixes, which reaches the gateway in one message.
@@ -48,6 +51,14 @@ func (r *rewind) read(a *cli.App, arg string) (err error) {
 	r.Bucket = r.name + prose.Mark(r.prefix != "", "/"+r.prefix)
 	if err := r.readTimes(a.Clock()); err != nil {
 		return err
+	}
+	if database, isLog := dblog.DatabaseOf(r.name); isLog {
+		at := "TIME"
+		if !r.To.IsZero() {
+			at = r.To.Format(time.RFC3339)
+		}
+		return exit.WithRemedy(fmt.Errorf("bucket %s %w", r.name, bucketpast.ErrLog), exit.Usage,
+			remedy.Stepf("restore the database instead, which also finds deleted records: %v", lossalarm.RestoreDatabase(database).With("--at", at)))
 	}
 	switch {
 	case bucket.Internal(r.name) && (r.keepsLaterWork() || r.listFile != ""):

@@ -31,7 +31,7 @@ func LossCommand(a *cli.App) *cobra.Command {
 
 // lossMessage is printed by loss list for each thing that waits for a person.
 type lossMessage struct {
-	Kind     string `json:"kind"`     // sudden_loss, bucket_loss, trustee_loss, foreign_snapshot, locks_dropped or drop_accepted
+	Kind     string `json:"kind"`     // sudden_loss, bucket_loss, trustee_loss, log_silent, foreign_snapshot, locks_dropped or drop_accepted
 	Key      string `json:"key"`      // the same for as long as it lasts
 	Severity string `json:"severity"` // critical, or note for a drop that was accepted
 	Subject  string `json:"subject"`  // what has happened, in words
@@ -59,6 +59,9 @@ func listLosses(ctx context.Context, a *cli.App) error {
 	file, _ := s.Replica.Home.TrusteeFiles(s.Replica.Name())
 	own, noOwn := lossalarm.ReadTrusteeBook(file)
 	all, book.Always, err = append(all, own.Each()...), append(book.Always, own.Always...), errors.Join(err, noOwn)
+	silences, unread := lossalarm.OfSilences(s.Replica.Home, s.Replica.Name(), a.Clock())
+	all = append(all, silences...)
+	err = errors.Join(err, unread)
 	for _, c := range all {
 		a.ReportFunc(func() cli.Message {
 			c = c.Each(a.Hints.Complete)

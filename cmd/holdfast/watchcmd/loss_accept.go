@@ -18,11 +18,13 @@ import (
 	"holdfast/gateway"
 	"holdfast/gateway/bucketloss"
 	"holdfast/health/lossalarm"
+	"holdfast/internal/errkind"
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
+	"holdfast/snapshot/dblog"
 	"holdfast/vault"
 	"holdfast/vault/backuprun"
 	"holdfast/vault/catalog"
@@ -51,7 +53,7 @@ func lossAcceptCommand(a *cli.App) *cobra.Command {
 		Use: "accept [SNAP]", Short: "say that a loss was intended, so that its alarm ends and the state before it may expire",
 		Long: "Name a source by any of its snapshots, on its machine or on one with full rights. Name a bucket or\n" +
 			"the pins on the machine of the gateway that writes; no S3 key or pinning token can do this.\n" +
-			"The alarm of a read-only gateway ends only on that gateway's machine.\n\n" +
+			"The alarm of a read-only gateway, or of a database's silent log, ends only on the machine that runs this.\n\n" +
 			"Young data may then go from the same folders without an alarm, unless the lost data was old, or you\n" +
 			"have brought it back. Other folders, and data older than 35 days, stay guarded.\n\n" +
 			"If SNAP has this machine's key but was made elsewhere, it counts as this machine's from now on.",
@@ -131,10 +133,16 @@ func (d *decision) aboutBucket(ctx context.Context, a *cli.App) error {
 	if err != nil {
 		return err
 	}
+	var ended answered
+	if err := d.acceptSilence(ctx, c, &ended); err != nil {
+		return err
+	}
+	if ended.silenceOf != "" && d.only != "" {
+		return d.print(a, bucketWords(d.bucket), ended)
+	}
 	decision := bucketloss.Decision{Bucket: d.bucket, Accept: d.accept, Always: d.always, Only: d.only, Restored: d.restored}
 	file, _ := c.Home.TrusteeFiles(c.Name)
 	own, trustee, err := bucketloss.DecideAsTrustee(ctx, file, decision)
-	var ended answered
 	ended.addBook(own)
 	if err == nil && (!trustee || !c.OnReadDevice()) {
 		err = gateways.With(ctx, a, true, func(c *gateway.Client) error {
@@ -143,13 +151,31 @@ func (d *decision) aboutBucket(ctx context.Context, a *cli.App) error {
 			return err
 		})
 	}
-	if err != nil && (!trustee || !errors.Is(err, tablestore.ErrOtherWriter)) {
+	isElsewhere := errors.Is(err, tablestore.ErrOtherWriter)
+	switch mayNotWrite := errkind.Of(err) == errkind.NoRight; {
+	case err == nil, trustee && isElsewhere:
+	case ended.silenceOf != "" && isElsewhere, ended.silenceOf != "" && mayNotWrite:
+		a.Say("a sudden loss in this bucket can be accepted only on the gateway's machine")
+		return d.print(a, bucketWords(d.bucket), ended)
+	default:
 		return err
 	}
 	if len(ended.texts) == 0 && bucket.ValidName(d.bucket) {
 		warnIfNoBucket(ctx, a, d.bucket)
 	}
 	return d.print(a, bucketWords(d.bucket), ended)
+}
+
+// acceptSilence does nothing unless the decision accepts the silence of a database's log.
+func (d *decision) acceptSilence(ctx context.Context, c gateway.Config, ended *answered) (err error) {
+	database, isLog := dblog.DatabaseOf(d.bucket)
+	isMeant := d.only == "" || d.only == lossalarm.SilenceID
+	if !d.accept || !isLog || !isMeant {
+		return nil
+	}
+	ended.silenceOf = database
+	ended.wasSilent, err = lossalarm.AcceptSilence(ctx, c.Home, c.Name, database, c.Options.WithDefaults().Now())
+	return err
 }
 
 func (d *decision) aboutSnapshot(ctx context.Context, a *cli.App, ref string) error {

@@ -17,6 +17,16 @@ import (
 type answered struct {
 	texts   []string
 	routine time.Duration
+
+	silenceOf string // the database whose log may be silent from now on; mostly empty
+	wasSilent bool   // a gateway here had raised that alarm
+}
+
+func (e *answered) count() int {
+	if e.wasSilent {
+		return len(e.texts) + 1
+	}
+	return len(e.texts)
 }
 
 func (e *answered) add(text string, c loss.Change) {
@@ -46,16 +56,20 @@ func (d *decision) print(a *cli.App, place string, ended answered) error {
 		}
 	}
 	switch {
-	case d.only != "" && len(ended.texts) == 0:
+	case d.only != "" && len(ended.texts) == 0 && ended.silenceOf == "":
 		err := fmt.Errorf("nothing was accepted: loss %q of %s has ended, or has grown since it was shown", d.only, place)
 		return exit.WithRemedy(err, exit.Failed, remedy.Stepf("%v shows the command for each loss", remedy.Command{"loss", "list"}))
 	default:
-		a.Report(decidedMessage{len(ended.texts), d.always, int64(ended.routine.Seconds())}, func() {
+		a.Report(decidedMessage{ended.count(), d.always, int64(ended.routine.Seconds())}, func() {
+			if ended.silenceOf != "" {
+				say("the log of database %s may be silent without an alarm on this machine, until its next record arrives", ended.silenceOf)
+			}
 			switch {
 			case !d.accept:
 				say("a sudden loss in %s raises an alarm again", place)
 			case d.always:
 				say("every loss in %s is accepted from now on; %v takes that back", place, remedy.Command{"loss", "watch"})
+			case len(ended.texts) == 0 && ended.silenceOf != "":
 			case len(ended.texts) == 0:
 				say("no loss in %s waits for you", place)
 			default:

@@ -40,6 +40,7 @@ const (
 	IgnoreFiles
 	Handover
 	Drops
+	LogSilences
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -87,6 +88,7 @@ func table() []row {
 		IgnoreFiles:      {"ignore-files", 32 * mib, "every ignore file is news again"},
 		Handover:         {"handover", 64 * mib, "the first backup after a move or a recovery may not notice a sudden loss"},
 		Drops:            {"drops", mib, "news of what has dropped out of a job's backup, or has rotted, are not sent or shown"},
+		LogSilences:      {"log-silences", mib, "an accepted silence of a database's log raises its alarm again"},
 	}
 }
 
