@@ -18,20 +18,25 @@ import (
 // maxKeyFile leaves room for a system's whole bundle of certificate authorities.
 const maxKeyFile = 512 << 10
 
-const heading = "# The key with which holdfast sends a database's log. It can only write. Keep this file private.\n"
+const heading = "# The key for sending a database's log. It can only write. Keep this file private.\n"
 
 // ErrKeyFile says that a text is not what s3 key add --for-log prints.
 var ErrKeyFile = errors.New("not the key file of a database's log")
 
-// KeyFile has all that a machine needs to send one database's log.
+// KeyFile has all that a machine needs to send one database's log. The comments of the fields are the table in
+// docs/reference/configuration.md.
 type KeyFile struct {
-	Endpoint  string `toml:"endpoint"` // the gateway's URL, without a path
-	Bucket    string `toml:"bucket"`
+	// The gateway's URL, without a path. Required.
+	Endpoint string `toml:"endpoint"`
+	// `holdfast-log-NAME`. Required.
+	Bucket string `toml:"bucket"`
+	// Of the key that may only write. Required.
 	AccessKey string `toml:"access_key_id"`
-	Secret    string `toml:"secret_access_key"`
-	// Vault is the ID of the vault that had the bucket when the key was made. The key also works after a move.
+	// Its secret. Required.
+	Secret string `toml:"secret_access_key"`
+	// The ID of the vault in which the key was made. The key also works after a move. Default: unknown.
 	Vault string `toml:"vault"`
-	// Authority has certificates, in PEM, that are trusted besides those of the system.
+	// A private certificate authority, in PEM. `s3 key add` copies it from `AWS_CA_BUNDLE`. Default: none.
 	Authority string `toml:"authority,omitempty"`
 }
 

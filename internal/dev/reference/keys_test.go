@@ -15,6 +15,7 @@ func TestConfigurationReference(t *testing.T) {
 		{"roster", "node/policy", "rosterFile"},
 		{"allow.toml", "node/policy", "allowFile"},
 		{"s3-keys.toml", "bucket/accesskeys", "document"},
+		{"log key", "gateway/logbucket", "KeyFile"},
 	} {
 		table, err := Keys(tree, file.dir, file.name)
 		if err != nil {
