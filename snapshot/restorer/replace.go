@@ -169,17 +169,11 @@ func (r *restoring) hasContent(ctx context.Context, j *restoreJob, info fs.FileI
 // readsAs reports whether a file has a node's content. One that cannot be read has not. The error is the source's.
 // Only the walk calls it.
 func (r *restoring) readsAs(ctx context.Context, src snapshot.Source, in *filesys.Folder, name string, n *snapshot.Node) (bool, error) {
-	f, err := in.OpenSource(name)
-	if err != nil {
+	same, err := Comparer{Source: src, Check: r.options.Check, Buffer: &r.buf, fromDisk: r.options.Verify}.readsAs(ctx, in, name, n)
+	if errors.Is(err, ErrUnreadable) {
 		return false, nil
 	}
-	f.SpareLocks() // the program that restores may have a database open itself
-	defer f.Close()
-	err = r.verify(ctx, src, f.File(), n, &r.buf)
-	if errors.Is(err, snapshot.ErrVerify) || errors.Is(err, errReadAgain) {
-		return false, nil
-	}
-	return err == nil, err
+	return same, err
 }
 
 // linksToSame reports whether info is a link that the backup followed to a file that is unchanged.

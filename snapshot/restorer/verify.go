@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"slices"
 
@@ -18,12 +19,52 @@ import (
 // again; for small ones that would take longer than the restore.
 const verifySync = 1 << 20
 
-// errReadAgain says that a file of the target cannot be read.
-var errReadAgain = errors.New("read again")
+// ErrUnreadable says that a file of the target cannot be read.
+var ErrUnreadable = errors.New("read the existing file")
 
 // verify reads a file again and checks every chunk and hole. The error is ErrVerify
 // if it is another content, or the error of reading it.
 func (r *restoring) verify(ctx context.Context, src snapshot.Source, f *os.File, n *snapshot.Node, buf *[]byte) error {
+	return Comparer{Source: src, Check: r.options.Check, Buffer: buf, fromDisk: r.options.Verify}.verify(ctx, f, n)
+}
+
+// Comparer compares what is in a folder with a snapshot's nodes, as a restore does. It fetches no file's data.
+type Comparer struct {
+	Source snapshot.Source
+	Check  func(kind seal.Kind, id seal.ChunkID, plain []byte) error
+	Buffer *[]byte // grows as needed; for one call at a time
+
+	fromDisk bool // and not from the cache
+}
+
+// Same reports whether an entry has a node's type and content. Any two folders are equal.
+// The error is the source's, or says that the file cannot be read.
+func (c Comparer) Same(ctx context.Context, in *filesys.Folder, name string, info fs.FileInfo, n *snapshot.Node) (bool, error) {
+	if n.Type != snapshot.File {
+		return isSameNonFile(in, name, n, info), nil
+	}
+	if !info.Mode().IsRegular() || info.Size() != n.Size {
+		return false, nil
+	}
+	return c.readsAs(ctx, in, name, n)
+}
+
+func (c Comparer) readsAs(ctx context.Context, in *filesys.Folder, name string, n *snapshot.Node) (bool, error) {
+	f, err := in.OpenSource(name)
+	if err != nil {
+		return false, fmt.Errorf("%w: %w", ErrUnreadable, filesys.Cause(err))
+	}
+	f.SpareLocks() // the program that compares may have a database open itself
+	defer f.Close()
+	err = c.verify(ctx, f.File(), n)
+	if errors.Is(err, snapshot.ErrVerify) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+func (c Comparer) verify(ctx context.Context, f *os.File, n *snapshot.Node) error {
+	buf := c.Buffer
 	info, err := f.Stat()
 	if err != nil {
 		return onTarget(err)
@@ -34,14 +75,14 @@ func (r *restoring) verify(ctx context.Context, src snapshot.Source, f *os.File,
 	if len(*buf) < snapshot.MaxChunk {
 		*buf = make([]byte, snapshot.MaxChunk)
 	}
-	if r.options.Verify { // the disk is meant, and not the cache
+	if c.fromDisk {
 		if n.Size >= verifySync {
 			f.Sync()
 		}
 		dropCache(f)
 	}
 	data := dataReader(f, n)
-	err = snapshot.Rows(ctx, src, n, func(rows []byte) error {
+	err = snapshot.Rows(ctx, c.Source, n, func(rows []byte) error {
 		for i := range len(rows) / snapshot.RowSize {
 			if err := ctx.Err(); err != nil {
 				return context.Cause(ctx)
@@ -49,9 +90,9 @@ func (r *restoring) verify(ctx context.Context, src snapshot.Source, f *os.File,
 			row := snapshot.RowAt(rows, i)
 			plain := (*buf)[:row.Length]
 			if _, err := io.ReadFull(data, plain); err != nil {
-				return fmt.Errorf("%w: %w", errReadAgain, filesys.Cause(err))
+				return fmt.Errorf("%w: %w", ErrUnreadable, filesys.Cause(err))
 			}
-			if err := r.options.Check(seal.KindData, row.ID, plain); err != nil {
+			if err := c.Check(seal.KindData, row.ID, plain); err != nil {
 				return fmt.Errorf("%w: chunk %s", snapshot.ErrVerify, row.ID)
 			}
 		}
@@ -93,7 +134,7 @@ func verifyZeros(ctx context.Context, f *os.File, from, to int64, buf []byte) er
 		}
 		p := buf[:min(int64(len(buf)), to-from)]
 		if _, err := f.ReadAt(p, from); err != nil {
-			return fmt.Errorf("%w: %w", errReadAgain, filesys.Cause(err))
+			return fmt.Errorf("%w: %w", ErrUnreadable, filesys.Cause(err))
 		}
 		if bytes.Count(p, []byte{0}) != len(p) {
 			return fmt.Errorf("%w: data in a hole", snapshot.ErrVerify)

@@ -77,9 +77,7 @@ func (q *inquiry) latestLike(ctx context.Context, other catalog.Snapshot, f cata
 // warnUnlike says why paths may show as added or removed although they did not change.
 func (q *inquiry) warnUnlike(sides [2]past.Side) {
 	for _, side := range sides {
-		if missing, more := side.Snapshot.Info.Missing(); side.Snapshot.Info.Partial || more || len(missing) > 0 {
-			q.Warn("the backup of snapshot %.8s did not get all files; those may show as added or removed", side.Snapshot.ID())
-		}
+		q.warnOfMissing(side.Snapshot)
 	}
 	a, b, at := sides[0].Snapshot, sides[1].Snapshot, sides[0].Path
 	switch {
@@ -89,6 +87,12 @@ func (q *inquiry) warnUnlike(sides [2]past.Side) {
 			a.ID(), snaps.SourceText(a), b.ID(), snaps.SourceText(b))
 	case !slices.EqualFunc(exclusions(a), exclusions(b), bytes.Equal):
 		q.Warn("the backups had different exclusions; what only one of them left out shows as added or removed")
+	}
+}
+
+func (q *inquiry) warnOfMissing(s catalog.Snapshot) {
+	if missing, more := s.Info.Missing(); s.Info.Partial || more || len(missing) > 0 {
+		q.Warn("the backup of snapshot %.8s did not get all files; those may show as added or removed", s.ID())
 	}
 }
 

@@ -87,7 +87,25 @@ func (d *differ) folders(ctx context.Context, path string, a, b *cursor) {
 	})
 }
 
+// likeness says in what two nodes of one type agree.
+type likeness struct {
+	content, metadata bool
+	stamps            bool // size and times, which say that the content is the same
+}
+
 func (d *differ) compare(ctx context.Context, path string, a, b *snapshot.Node) {
+	var like likeness
+	if a != nil && b != nil && a.Type == b.Type {
+		like.content = a.Type == snapshot.Dir || sameContent(ctx, path, d.sides, a, b)
+		like.metadata = sameMetadata(a, b)
+		isSameFile := a.CTime == b.CTime && a.Inode == b.Inode
+		like.stamps = isSameFile && a.Size == b.Size && like.metadata
+	}
+	d.report(path, a, b, like)
+}
+
+// report counts and names a path if its nodes differ. One of them may be nil.
+func (d *differ) report(path string, a, b *snapshot.Node, like likeness) {
 	var modifier string
 	shown := b
 	switch {
@@ -101,13 +119,13 @@ func (d *differ) compare(ctx context.Context, path string, a, b *snapshot.Node) 
 		modifier = "T"
 		d.sum.Removed.count(a)
 		d.sum.Added.count(b)
-	case a.Type != snapshot.Dir && !sameContent(ctx, path, d.sides, a, b):
+	case !like.content:
 		modifier = "M"
 		d.sum.ChangedFiles++
-		if a.Type == snapshot.File && a.Size == b.Size && a.CTime == b.CTime && a.Inode == b.Inode && sameMetadata(a, b) {
+		if a.Type == snapshot.File && like.stamps {
 			modifier = "M?"
 		}
-	case d.Metadata && !sameMetadata(a, b):
+	case d.Metadata && !like.metadata:
 		modifier = "U"
 	default:
 		return
