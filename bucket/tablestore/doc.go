@@ -78,5 +78,6 @@
 //   - Who may write: election, standby.
 //   - Content: upload, content, chunks, cache.
 //   - Earlier states: past, timeline, rewind, revive, outline, shortcut, opening, kept.
+//   - Writes without a state: feed, feedleg.
 //   - Space: reserve, quota, compact, erase, sweep.
 package tablestore

@@ -25,6 +25,7 @@ type Outcome struct {
 
 	Snapshots              []catalog.Snapshot
 	Buckets                []string
+	Logs                   []Log
 	Kinds                  datakind.Report // what the files were chosen from; nil if the drill ended before that
 	Files, Bytes           int64           // restored
 	TotalFiles, TotalBytes int64           // of the snapshots and buckets

@@ -87,6 +87,7 @@ func (r *reading) all(ctx context.Context) error {
 		}
 	}
 	r.findSoundDatabases(ctx)
+	r.verifyLogs(ctx, sources)
 	r.out.Files, r.out.Bytes = r.count.Files.Load()+r.count.Skipped.Load(), r.count.Bytes.Load()
 	if len(unchosen) > 0 { // only now, so that a missing source hides no damage to the others
 		return fmt.Errorf("%w: none that can be opened and fits the other flags has %s", catalog.ErrNoSnapshot, strings.Join(unchosen, " or "))

@@ -70,7 +70,12 @@ func (t *Table) commits(all []Snapshot) commits {
 }
 
 func (t *Table) adopt(snap *tablestore.Snapshot, all []Snapshot) {
-	t.snap, t.Commit = snap, all[slices.IndexFunc(all, func(s Snapshot) bool { return s.Link.CID == snap.Commit.Entry })]
+	t.snap = snap
+	t.adoptCommit(snap.Commit, all)
+}
+
+func (t *Table) adoptCommit(c tablestore.Commit, all []Snapshot) {
+	t.Commit = all[slices.IndexFunc(all, func(s Snapshot) bool { return s.Link.CID == c.Entry })]
 }
 
 // readNewest falls back on older commits. The chain of records goes on behind them, in the starts of shards.
@@ -80,7 +85,7 @@ func (t *Table) readNewest(ctx context.Context, all []Snapshot, logs *openLogs) 
 		snap, err := tablestore.OpenFrom(ctx, c, logs.source, t.v.cfg.Scratch)
 		if err == nil {
 			t.adopt(snap, all)
-			t.judge(all, c.used, logs)
+			t.judge(all, c.used, logs, snap.Tip())
 			return nil
 		}
 		if first = cmp.Or(first, asLost(err)); !errors.Is(asLost(err), object.ErrLost) || len(c.used) <= 1 {
@@ -92,8 +97,8 @@ func (t *Table) readNewest(ctx context.Context, all []Snapshot, logs *openLogs) 
 }
 
 // judge sets Doubt and Rest of the newest state that could be read from some of all commits.
-func (t *Table) judge(all, used []Snapshot, logs *openLogs) {
-	lane, tip := t.snap.Commit.Lane, t.snap.Tip()
+func (t *Table) judge(all, used []Snapshot, logs *openLogs, tip tablestore.Tip) {
+	lane := t.Commit.Link.Entry.Lane
 	passed := func(s Snapshot) bool {
 		return s.Proof == Certified && s.Link.Time.After(t.Commit.Link.Time) &&
 			!slices.ContainsFunc(used, func(u Snapshot) bool { return u.Link.CID == s.Link.CID })

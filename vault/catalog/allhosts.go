@@ -120,6 +120,18 @@ func (h AllHosts) Using(named Snapshot, replaces func(Snapshot) bool) (_ AllHost
 	return h, true
 }
 
+// Without returns h without some of its snapshots. The others keep their folders.
+func (h AllHosts) Without(isLeftOut func(Snapshot) bool) AllHosts {
+	all, folders := h.newest, h.folders
+	h.newest, h.folders = nil, nil
+	for i, snap := range all {
+		if !isLeftOut(snap) {
+			h.newest, h.folders = append(h.newest, snap), append(h.folders, folders[i])
+		}
+	}
+	return h
+}
+
 // IsNamed reports whether one of Snapshots was chosen by its ID, and not for being the newest.
 func (h AllHosts) IsNamed(snap Snapshot) bool { return slices.Contains(h.named, snap.Link.CID) }
 

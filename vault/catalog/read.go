@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	"holdfast/seal"
 	"holdfast/snapshot"
@@ -23,6 +24,9 @@ func (v View) SnapshotsOf(root seal.ChunkID) []snapshot.Snapshot {
 	}
 	return []snapshot.Snapshot{v.Snapshot.Info}
 }
+
+// ReplicaLock returns what another user of the replica must hold while a View is read.
+func (cat *Catalog) ReplicaLock() sync.Locker { return cat.content.ReplicaLock() }
 
 // Read opens a snapshot. Count is for progress bars; it may be nil.
 func (cat *Catalog) Read(ctx context.Context, snap Snapshot, count *object.Counters) (*View, error) {

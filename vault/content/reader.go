@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
@@ -34,6 +35,9 @@ type Fetcher struct {
 	hanging hanging
 	unread  unread
 }
+
+// ReplicaLock returns what another user of the replica must hold while snapshots are read.
+func (fet *Fetcher) ReplicaLock() sync.Locker { return &fet.ledger }
 
 // New returns the Fetcher of an open vault.
 func New(rep *replica.Replica) *Fetcher {

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/guarding"
+	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/vaulttext"
@@ -57,7 +58,7 @@ type recoverFlags struct {
 }
 
 func RecoverCommand(a *cli.App) *cobra.Command {
-	f := recoverFlags{restore: restoring.Flags{AllHosts: true, ReportAll: true}, plan: &plan{App: a}}
+	f := recoverFlags{restore: restoring.Flags{AllHosts: true, ReportAll: true, SkipsBases: true}, plan: &plan{App: a}}
 	c := &cobra.Command{
 		Use: "recover [VAULT] [--phrase-file FILE | --guardian LINE --guardian LINE | --share FILE --share FILE]", Short: "recover a vault on a new machine, with the kit or with guardians", Args: cli.Between(0, 1),
 		Long: "Finds the vault, verifies its history from its beginning, reports whether newer snapshots\n" +
@@ -177,18 +178,27 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		return err
 	}
 	defer s.Close()
+	if f.takesDatabase() {
+		progress.SayMissing(a, st)
+		return f.restoreOnline(ctx, s, st)
+	}
 	has, err := vaulttext.ContentOf(ctx, a, s, st)
 	if err != nil {
 		return err
 	}
 	got.Standing = st
 	has.OnlySnapshots()
+	f.restore.HasOnlyLogs = has.HasOnlyLogs()
 	vaulttext.PrintClaimed(a, got, has, ledger.Read, "recover")
 	return f.restoreOnline(ctx, s, st)
 }
 
-// restoreOnline restores all hosts from the nodes, and names the next steps.
+// restoreOnline restores a database or all hosts from the nodes, and names the next steps.
 func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st poll.Standing) error {
+	if f.takesDatabase() {
+		return restoring.DatabaseIn(ctx, f.plan.App, s, st, f.restore.Database)
+	}
+	f.plan.steps = restoring.TellDatabases(ctx, f.plan.App, s, st)
 	err := restoring.RestoreIn(ctx, f.plan.App, s, st, catalog.Latest, f.restore)
 	err = f.plan.finish(ctx, err, func() []settings.Machine {
 		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // setup reports that

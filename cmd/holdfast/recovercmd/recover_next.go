@@ -9,8 +9,8 @@ import (
 
 	"holdfast/app/messages"
 	"holdfast/app/move"
-	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/fromcopy"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/internal/prose"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
@@ -35,14 +35,7 @@ func (p *plan) printNext(last []messages.NextStep) {
 		return
 	}
 	for _, step := range slices.Concat(p.steps, last) {
-		p.Report(step, func() {
-			if !p.Quiet {
-				p.Tell(step.Text)
-				if step.Command != "" {
-					cli.Writef(p.Err, "  %s\n", step.Command) // in one line, to be copied
-				}
-			}
-		})
+		restoring.PrintStep(p.App, step)
 	}
 }
 

@@ -57,9 +57,13 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 	c.Flags().BoolVar(&f.objects, "objects", false, "with --offline or --offsite: restore the objects from put, as files that are named by their CIDs")
 	c.Flags().StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: locked)")
 	f.offsiteFlags(c)
+	f.databaseFlags(c)
 	f.plan.source = &f.offsite
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := f.offsite.Check(c.Flags()); err != nil {
+			return err
+		}
+		if err := f.checkDatabase(c); err != nil {
 			return err
 		}
 		if err := f.restore.CheckTarget(a, f.snapshot != "" && f.snapshot != catalog.Latest); err != nil {
@@ -100,7 +104,7 @@ func (f *offlineFlags) checkOnline() error {
 		return exit.Usagef("--from, --snapshot, --list and --copy-to need --offline")
 	}
 	if f.bucket+f.at != "" {
-		return exit.Usagef("--bucket and --at need --offline; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
+		return exit.Usagef("--bucket needs --offline, and --at that or --database; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
 	}
 	if f.offsite.Branch != "" {
 		return exit.Usagef("--branch needs --offsite or --offline")
@@ -230,6 +234,12 @@ func (f offlineFlags) restored() string {
 func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 	if !f.list && !f.namesSnapshot() {
 		d.passOverArriving()
+	}
+	if f.takesDatabase() {
+		return d.restoreDatabase(ctx, f.restore.Database)
+	}
+	if f.bucket == "" && !f.objects {
+		d.tellDatabases(ctx)
 	}
 	if err := d.fetchChosen(ctx, f); err != nil {
 		return err

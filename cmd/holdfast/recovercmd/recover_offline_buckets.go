@@ -38,7 +38,7 @@ func (f *offlineFlags) checkBucket() (err error) {
 	case f.at == "":
 		return nil
 	case f.bucket == "" && !f.list:
-		return exit.Usagef("--at needs --bucket NAME; choose an earlier snapshot from --list with --snapshot")
+		return exit.Usagef("--at needs --bucket NAME or --database NAME; choose an earlier snapshot from --list with --snapshot")
 	}
 	if f.time, err = typed.ParsePast(f.at, time.Now()); err != nil {
 		return exit.BadValue("at", err)

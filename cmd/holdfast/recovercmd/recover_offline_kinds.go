@@ -32,7 +32,7 @@ func (d *deadDisks) tellKinds(snapshots int, withObjects bool) {
 	} else if objects > 0 {
 		r.Leave("recover "+d.sourceFlag()+" --objects takes them", datakind.Objects)
 	}
-	if d.HasBuckets() {
+	if d.HasBuckets() && !d.hasOnlyLogs {
 		hint := cmp.Or(prose.Mark(d.offsite != nil, "--list shows the buckets, and --bucket NAME takes one"), hintBuckets)
 		r.Leave(hint, datakind.BucketObjects, datakind.LockedVersions)
 		r.Leave("if --list shows any, --bucket "+roots.Bucket+" takes them", datakind.IPFSRoots)

@@ -57,6 +57,7 @@ type deadDisks struct {
 	source []string // the flags with which another command reads the same
 	doubt  error    // why ls or find may have missed snapshots: see noteDoubts
 
+	hasOnlyLogs   bool // all buckets are logs of databases
 	isInterrupted bool // an interrupted upload explains all that is missing
 }
 

@@ -40,10 +40,13 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"All snapshots of that request come back, and stay even if the restore then fails.\n\n" +
 			"--bucket NAME takes the place of SNAP, and restores that bucket's objects as files; an argument then\n" +
 			"names a folder in it. With --at, the bucket is restored as it was at that second. --versions locked\n" +
-			"adds the locked versions below delete markers, and those that a rewind has dropped.",
+			"adds the locked versions below delete markers, and those that a rewind has dropped.\n\n" +
+			"--database NAME takes the place of SNAP, and restores a database from its log into an empty DIR: to\n" +
+			"its last second, or to that of --at. If the log lacks that one, it takes the last before it, and\n" +
+			"exits with 3. It prints the command that starts or fills the server.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --overwrite if-changed\n" +
 			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore\n" +
-			"  holdfast restore --bucket photos --target /srv/photos",
+			"  holdfast restore --bucket photos --target /srv/photos\n  holdfast restore --database postgresql --at 18:59:58 --target /srv/db",
 		RunE: func(c *cobra.Command, args []string) error { return f.Run(c, a, args) },
 	}
 	a.LineFlags(c)

@@ -57,7 +57,7 @@ func (r *Restoring) tellLeftOut(ctx context.Context, s *vault.Session, hosts cat
 	if len(out.Deleted) > 0 {
 		r.Warn("not restored, because all matching snapshots were deleted: host %s", prose.Some(out.Deleted))
 	}
-	if s.Catalog.HasBuckets() && !r.flags.filter.Chooses() {
+	if s.Catalog.HasBuckets() && !r.flags.filter.Chooses() && !r.flags.HasOnlyLogs {
 		r.Warn("the vault's buckets are not restored with its snapshots; for each of them, run %v", snaps.HintRestoreBucket())
 	}
 	var later []string

@@ -14,6 +14,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
+	"holdfast/recovery/dbrestore"
 	"holdfast/snapshot/restorer"
 	"holdfast/vault/catalog"
 	"holdfast/vault/restore"
@@ -113,5 +114,12 @@ func (f *Flags) Using(ctx context.Context, a *cli.App, src restore.Source, hosts
 		a.WarnAs(messages.WarnNotRestored, "left out: %s, which only a later snapshot has whole; to get it, name that snapshot as %.8s:%s",
 			cli.FileName(added.Path), added.Snapshot.ID(), cli.FileName(added.Path))
 	}
-	return chosen, nil
+	if !f.SkipsBases {
+		return chosen, nil
+	}
+	rest := chosen.Without(func(s catalog.Snapshot) bool { return dbrestore.IsPhysicalBase(s) && !chosen.IsNamed(s) })
+	if len(rest.Snapshots()) == 0 {
+		return chosen, nil
+	}
+	return rest, nil
 }

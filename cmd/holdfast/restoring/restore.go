@@ -41,12 +41,16 @@ type Flags struct {
 	NeverAsks        bool // about changed files, also on a terminal
 	at               string
 	bucket, versions string
+	Database         DatabaseFlags
 	fromTrash        bool
 	keys             access.KeyFlags // who takes snapshots out of the trash
 
 	moreInclude, moreExclude morePatterns
 	byName                   bool
 	isFolder                 bool // the target is never a file's path
+
+	// Of a recovery, which names the databases' own command: it takes no physical base, and may have no other buckets to name.
+	SkipsBases, HasOnlyLogs bool
 
 	// Before may refuse a restore of all hosts before it has read any file's data. It may be nil.
 	Before func(context.Context, restore.Source, catalog.AllHosts) error
@@ -57,6 +61,12 @@ const TargetHelp = "the folder to restore into; for a single file, also its path
 
 // Run reads the flags and arguments of holdfast restore, and restores.
 func (f *Flags) Run(c *cobra.Command, a *cli.App, args []string) (err error) {
+	if c.Flags().Changed("database") {
+		if err := f.readDatabase(c.Flags(), args); err != nil {
+			return err
+		}
+		return Restore(c.Context(), a, "", *f)
+	}
 	if f.bucket+f.versions != "" {
 		args, err = f.readBucket(args)
 	} else if len(args) == 0 && f.at != "" {
@@ -88,6 +98,7 @@ func (f *Flags) Define(c *cobra.Command) {
 	fl.BoolVar(&f.AllHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
 	fl.StringVar(&f.at, "at", "", "the newest snapshot up to this time: 2026-12-10, '2026-12-10 18:00', or 6h or 3d ago")
 	fl.StringVar(&f.bucket, "bucket", "", "restore the objects of this bucket, in place of a snapshot")
+	fl.StringVar(&f.Database.Name, "database", "", DatabaseHelp)
 	fl.StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: none)")
 	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.Add(c)
@@ -161,7 +172,7 @@ func (f *Flags) Read(arg string) error {
 }
 
 func Restore(ctx context.Context, a *cli.App, arg string, f Flags) error {
-	if err := f.CheckTarget(a, !f.AllHosts); err != nil {
+	if err := f.CheckTarget(a, !f.AllHosts && f.Database.Name == ""); err != nil {
 		return err
 	}
 	s, st, err := a.SyncedToRead(ctx)
@@ -170,6 +181,9 @@ func Restore(ctx context.Context, a *cli.App, arg string, f Flags) error {
 	}
 	defer s.Close()
 	progress.SayMissing(a, st)
+	if f.Database.Name != "" {
+		return DatabaseIn(ctx, a, s, st, f.Database)
+	}
 	if f.bucket != "" {
 		return restoreBucket(ctx, a, s, st, arg, f)
 	}

@@ -10,11 +10,13 @@ import (
 	"holdfast/cmd/holdfast/access"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/progress"
+	"holdfast/cmd/holdfast/restoring"
 	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
+	"holdfast/recovery/dbrestore"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/datakind"
@@ -36,6 +38,9 @@ func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed,
 	access.HintsAbout(a, got.Profile)
 	a.WarnStanding(got.Standing)
 	PrintClaimed(a, got, has, rights, messageType)
+	if messageType == "recover" {
+		restoring.TellDatabases(ctx, a, s, got.Standing)
+	}
 	next := remedy.Stepf("%v, %v", remedy.Command{"snapshots"}, remedy.Command{"restore", "latest", "--target", "DIR"})
 	switch {
 	case !rights.CanRead():
@@ -67,6 +72,7 @@ func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Ri
 
 // printBuckets names the buckets, and the commands that bring them back.
 func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
+	names = slices.DeleteFunc(slices.Clone(names), dbrestore.IsLog) // a log has a command of its own
 	if len(names) == 0 {
 		return
 	}
@@ -110,8 +116,16 @@ func ContentOf(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standi
 	return has, nil
 }
 
+// HasOnlyLogs reports whether the vault has buckets, and all are logs of databases.
+func (c Content) HasOnlyLogs() bool {
+	return len(c.Buckets) > 0 && !slices.ContainsFunc(c.Buckets, func(name string) bool { return !dbrestore.IsLog(name) })
+}
+
 // OnlySnapshots notes that a recovery restores no other kind of data.
 func (c Content) OnlySnapshots() {
+	if c.HasOnlyLogs() {
+		c.Kinds.Handle(datakind.BucketObjects, 0)
+	}
 	for kind, how := range map[datakind.Kind]string{
 		datakind.Objects:        "holdfast snapshots --objects lists them, and holdfast get CID gets one",
 		datakind.BucketObjects:  "to get them: " + snaps.HintRestoreBucket().String(),

@@ -12,6 +12,7 @@ import (
 	"holdfast/health"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
+	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/recovery/drill"
 	"holdfast/snapshot"
@@ -47,6 +48,9 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),
 			prose.FormatSize(out.Bytes), prose.FormatSize(out.TotalBytes), drilled(out), prose.FormatSpan(out.Took))
 		a.PrintKinds("chosen from", out.Kinds)
+		for _, l := range out.Logs {
+			a.Printf("the log of %s is unbroken from its base to %s (%s); no server was started\n", l.Database, typed.FormatTime(l.Second), prose.FormatSize(l.Bytes))
+		}
 		if plan.Guardians != nil {
 			a.Printf("the guardians' shares gave the key; it was neither shown nor saved\n")
 		}
@@ -99,6 +103,7 @@ type drillMessage struct {
 	AsGuardians      bool               `json:"as_guardians"`               // the key came from guardians' shares
 	Snapshots        []string           `json:"snapshots"`                  // the IDs of those that it has tested
 	Buckets          []string           `json:"buckets,omitempty"`          // the names of those that it has tested
+	Databases        []string           `json:"databases,omitempty"`        // the names of those whose logs it has verified
 	Kinds            datakind.Report    `json:"kinds,omitempty"`            // what the files were chosen from
 	FilesRestored    int64              `json:"files_restored"`             // and verified
 	BytesRestored    int64              `json:"bytes_restored"`             // their size
@@ -130,6 +135,9 @@ func drillMessageOf(plan drill.Plan, out drill.Outcome) drillMessage {
 	}
 	for _, snap := range out.Snapshots {
 		m.Snapshots = append(m.Snapshots, snap.ID())
+	}
+	for _, l := range out.Logs {
+		m.Databases = append(m.Databases, l.Database)
 	}
 	for _, f := range out.Failures {
 		m.Failures = append(m.Failures, drillFailure{cli.PathOf(f.Path), f.Snapshot, f.Device, f.Err.Error(), f.Bucket})

@@ -18,5 +18,5 @@ func WithLedger(rep *replica.Replica, st poll.Standing, read func(l tablestore.L
 	if errors.Is(err, tablestore.ErrNoTable) {
 		return cmp.Or(st.Enough(), err)
 	}
-	return classified(rep, err)
+	return Classified(rep, err)
 }

@@ -44,10 +44,10 @@ func (t *Table) Locked(ctx context.Context) (_ *locked.Set, err error) {
 		kept := t.rep.History.Kept()
 		held := func(commit ident.CID) bool { _, ok := kept[commit]; return ok }
 		t.locked, err = locked.Open(ctx, locked.Config{
-			Commits: t.ledger, Present: t, Held: held, Now: t.ledger.Now(), Dir: t.dir, Explain: func(err error) error { return classified(t.rep, err) },
+			Commits: t.ledger, Present: t, Held: held, Now: t.ledger.Now(), Dir: t.dir, Explain: func(err error) error { return Classified(t.rep, err) },
 		})
 	}
-	return t.locked, classified(t.rep, err)
+	return t.locked, Classified(t.rep, err)
 }
 
 // TreeWith is Tree with some of the versions that are not current.

@@ -66,10 +66,10 @@ func TestAnOpenLogSurvivesOnlyOnTheRowsThatHaveIt(t *testing.T) {
 func TestAMissedKeyIsNoDamage(t *testing.T) {
 	sealed := fmt.Errorf("%w: %w", tablestore.ErrUnusable, seal.ErrSealed)
 	rep := &replica.Replica{}
-	if err := classified(rep, sealed); !errors.Is(err, catalog.ErrOlderKeys) || errors.Is(err, object.ErrUnreadable) {
+	if err := Classified(rep, sealed); !errors.Is(err, catalog.ErrOlderKeys) || errors.Is(err, object.ErrUnreadable) {
 		t.Errorf("without the key: %v", err)
 	}
-	if err := classified(rep, seal.ErrChunk); !errors.Is(err, object.ErrUnreadable) {
+	if err := Classified(rep, seal.ErrChunk); !errors.Is(err, object.ErrUnreadable) {
 		t.Errorf("a damaged chunk: %v", err)
 	}
 }

@@ -65,7 +65,7 @@ func OpenWith(ctx context.Context, rep *replica.Replica, st poll.Standing, open 
 		if few := st.Enough(); few != nil && errors.Is(err, tablestore.ErrNoTable) {
 			err = few
 		}
-		return nil, fmt.Errorf("open the buckets: %w", classified(rep, err))
+		return nil, fmt.Errorf("open the buckets: %w", Classified(rep, err))
 	}
 	endsAtCommit := rep.Copy != nil // a copy has no open logs
 	if t.writer = rep.History.DeviceName(t.snap.Commit.Lane); !t.snap.Complete && !endsAtCommit {
@@ -108,11 +108,11 @@ func (t *Table) View(ctx context.Context, read func(table.View) error) error {
 
 // Read implements table.Reader.
 func (t *Table) Read(ctx context.Context, chunks []table.Chunk, f func(int, []byte) error) error {
-	return classified(t.rep, t.snap.Read(ctx, chunks, f))
+	return Classified(t.rep, t.snap.Read(ctx, chunks, f))
 }
 
-// classified says of a table's error whether data is lost, out of reach or damaged, or this machine lacks its key.
-func classified(rep *replica.Replica, err error) error {
+// Classified says of a table's error whether data is lost, out of reach or damaged, or this machine lacks its key.
+func Classified(rep *replica.Replica, err error) error {
 	switch {
 	case LacksKeyFor(rep, err):
 		return catalog.ErrOlderKeys

@@ -55,8 +55,11 @@ func New(rep *replica.Replica, using sync.Locker) *Ledger {
 
 // AsOf is New for a replica that a command has just synced, with that result. Its Sync asks no member, and is Proven
 // if enough have answered for a reader.
-func AsOf(rep *replica.Replica, st poll.Standing) *Ledger {
-	l := New(rep, nil)
+func AsOf(rep *replica.Replica, st poll.Standing) *Ledger { return SharingAsOf(rep, st, nil) }
+
+// SharingAsOf is AsOf with the lock of New.
+func SharingAsOf(rep *replica.Replica, st poll.Standing, using sync.Locker) *Ledger {
+	l := New(rep, using)
 	l.synced = &st
 	l.demand = newDemand(rep.History)
 	return l

@@ -1,0 +1,106 @@
+package dbrestore
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"holdfast/snapshot/dblog"
+	"holdfast/vault/catalog"
+)
+
+// maxHosts bounds the search for the machines that have sent one database's log.
+const maxHosts = 8
+
+// Database is what one machine has sent of a database.
+type Database struct {
+	Name, Host string
+	Server     dblog.Server // of the last second; zero without spans
+	Spans      []dblog.Span // the seconds that can be restored, the oldest first
+}
+
+// List returns the databases that have a base, by name, and of each the machine with the newest seconds first.
+// A database without any second is listed once, without a host. In a vault without bases it reads nothing of the buckets.
+// With an error it returns what it has found.
+func (s *Source) List(ctx context.Context) (all []Database, _ error) {
+	bases, err := s.bases(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(bases)) {
+		found, err := s.list(ctx, name, bases[name])
+		all = append(all, found...)
+		if err != nil && !errors.Is(err, dblog.ErrNoMark) {
+			return all, err
+		}
+		if len(found) == 0 {
+			all = append(all, Database{Name: name})
+		}
+	}
+	return all, nil
+}
+
+// list begins with the oldest base whose log has not expired, and goes back from each machine to the one that it has replaced.
+func (s *Source) list(ctx context.Context, name string, bases []catalog.Snapshot) (all []Database, _ error) {
+	a, err := s.archive(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	oldest := slices.IndexFunc(bases, s.hasLog)
+	if oldest < 0 {
+		return nil, nil
+	}
+	notBefore := bases[oldest].When()
+	a.From = notBefore.Add(-dblog.Silence)
+	for before := (time.Time{}); len(all) < maxHosts; {
+		points, err := eachHost(ctx, a, before)
+		if err != nil {
+			return all, err
+		}
+		known := len(all)
+		for _, p := range points {
+			if slices.ContainsFunc(all, func(d Database) bool { return d.Host == p.Host }) {
+				continue
+			}
+			own := a
+			if !before.IsZero() {
+				own.To = p.Second.Add(p.Late + dblog.Silence)
+			}
+			spans, err := dblog.Spans(ctx, own, p.Host, notBefore)
+			if err != nil {
+				return all, err
+			}
+			if len(spans) > 0 {
+				all = append(all, Database{name, p.Host, p.Server, spans})
+			}
+		}
+		if len(all) == known {
+			break
+		}
+		before = all[len(all)-1].Spans[0].From.Add(-time.Second)
+	}
+	return all, nil
+}
+
+// eachHost is dblog.Find for each machine that was sending at a time.
+func eachHost(ctx context.Context, a Archive, at time.Time) (points []dblog.Point, _ error) {
+	p, err := dblog.Find(ctx, a, dblog.Query{At: at})
+	several, isAmbiguous := errors.AsType[*dblog.HostsError](err)
+	if !isAmbiguous {
+		return []dblog.Point{p}, err
+	}
+	for _, host := range several.Hosts[:min(len(several.Hosts), maxHosts)] {
+		if p, err = dblog.Find(ctx, a, dblog.Query{At: at, Host: host}); err != nil {
+			return nil, err
+		}
+		points = append(points, p)
+	}
+	return points, nil
+}
+
+// hasLog reports whether the buckets' history reaches back to the start of a base.
+func (s *Source) hasLog(base catalog.Snapshot) bool {
+	return !base.Info.Started().Before(s.feed.Expired())
+}
