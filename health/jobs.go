@@ -75,7 +75,14 @@ func JobNext(s jobs.State) remedy.Remedy {
 		return remedy.Stepf("the job is no longer in %s, so end it: %v", s.File, remedy.Command{"schedule", "remove", s.Name})
 	}
 	run := remedy.Command{"run", s.Name}.WithIf(s.File != "", "--config", s.File)
-	if len(s.DueHooks) > 0 {
+	switch isLogDown := s.Log != nil && !s.LogRuns; {
+	case isLogDown && s.Scheduler != "" && s.Scheduler != "none":
+		return remedy.Command{"schedule", "install", s.Name, "--config", s.File, "--scheduler", s.Scheduler}.Step()
+	case isLogDown:
+		return run.With("--follow").Step()
+	case !s.LogFailedAt().IsZero():
+		return remedy.Stepf("fix that, and the service goes on by itself; to turn the log off: %v", remedy.Command{"config", "change", s.Name, "--no-continuous"})
+	case len(s.DueHooks) > 0:
 		return remedy.Stepf("%v && %v", run.With("--finish"), run)
 	}
 	return run.Step()
@@ -83,6 +90,13 @@ func JobNext(s jobs.State) remedy.Remedy {
 
 // JobText says in one sentence how a job's last run ended, and when the next one is due.
 func JobText(s jobs.State) string {
+	if failed := s.LogFailedAt(); !failed.IsZero() && s.Unread == nil {
+		return fmt.Sprintf("job %s has FAILED to keep the log of database %s since %s: %s", s.Name, s.Log.Database, typed.FormatTime(failed), LogTrouble(s))
+	}
+	return runText(s) + logNote(s)
+}
+
+func runText(s jobs.State) string {
 	at := func(t time.Time) string { return typed.FormatTime(t) }
 	text := "job " + cmp.Or(s.Name, "without a name")
 	switch s.Result() {
@@ -116,6 +130,9 @@ func JobText(s jobs.State) string {
 
 // JobError is the error of a job's last run. That of a removed job lacks its hint, which leads to another run.
 func JobError(s jobs.State) string {
+	if !s.LogFailedAt().IsZero() {
+		return "the database's log is not kept: " + LogTrouble(s)
+	}
 	if cause, _, hasHint := strings.Cut(s.Error, FirstStep); hasHint && IsRemoved(s) {
 		return cause
 	}

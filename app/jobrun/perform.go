@@ -23,7 +23,8 @@ func (r Runner) perform(ctx context.Context, j jobs.Job, ownVault bool) error {
 	if isMoving {
 		defer release()
 	}
-	if ownVault {
+	pings := ownVault && !j.HasLog() // a base must not hide the silence of its log, whose service calls the monitor
+	if pings {
 		r.pingJob(ctx, j, "notify.ping-start")
 	}
 	r.Events(Began{j})
@@ -37,7 +38,7 @@ func (r Runner) perform(ctx context.Context, j jobs.Job, ownVault bool) error {
 		Turn: func(ctx context.Context) (func(), error) { return r.keepTurn(ctx, j) },
 		Backup: func(ctx context.Context) error {
 			defer copies.release(ctx)
-			return r.Commands.Backup(ctx, j)
+			return r.backUp(ctx, j, ownVault)
 		},
 		Forget: func(ctx context.Context) error {
 			if isMoving { // the history is not there yet
@@ -59,7 +60,7 @@ func (r Runner) perform(ctx context.Context, j jobs.Job, ownVault bool) error {
 	if err != nil {
 		return disks.explain(r.Failures.Explain(ctx, j, err))
 	}
-	if ownVault {
+	if pings {
 		r.pingJob(ctx, j, "notify.ping-success")
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"holdfast/app/backup"
 	"holdfast/internal/notify"
 	"holdfast/node/ownstore"
 	"holdfast/vault/jobs"
@@ -27,7 +28,8 @@ type Runner struct {
 
 // Commands is the work of other commands that a run needs.
 type Commands interface {
-	Backup(context.Context, jobs.Job) error
+	// Backup calls stored, unless that is nil, as soon as the snapshot is final.
+	Backup(ctx context.Context, j jobs.Job, stored func(backup.Result)) error
 	Forget(context.Context, jobs.Job) error
 	// RunWaitingDrill starts the drill that waits for a job of a vault.
 	RunWaitingDrill(ctx context.Context, job, vault string) error

@@ -28,6 +28,7 @@ const (
 	IPFS  Kind = "ipfs"
 	Node  Kind = "node"
 	Keep  Kind = "keep"
+	Log   Kind = "log"
 )
 
 // Facts are what is the same for all units of a kind. A job's name follows its Label and What.
@@ -63,6 +64,8 @@ func (k Kind) Facts() Facts {
 	case Node:
 		return Facts{Label: "the node", What: "holdfast storage node", Install: remedy.Command{"node", "service", "install"},
 			Restart: remedy.Stepf("%v, with --dir for a node that is not in its usual folder", remedy.Command{"node", "restart"})}
+	case Log:
+		return Facts{Label: "the service for a database's log", What: "Send the database's log of the holdfast job", Install: schedule}
 	case Keep:
 		return Facts{Label: "the service for kept copies", What: "holdfast: copies kept for friends", Install: keep, Restart: keep.Step()}
 	}

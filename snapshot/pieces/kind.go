@@ -35,7 +35,13 @@ func Detect(head []byte) Kind {
 	if page := sqlitePage(head); page > 0 {
 		return Kind{page: page}
 	}
-	return Kind{isDump: isSQL(head) || isUncompressedArchive(head)}
+	return Kind{isDump: isSQL(head) || isUncompressedArchive(head) || isBaseBackup(head)}
+}
+
+// isBaseBackup recognizes the tar stream of pg_basebackup. It is cut like a dump, since a file that grows shifts all later pages.
+func isBaseBackup(head []byte) bool {
+	const magicAt = 257
+	return bytes.HasPrefix(head, []byte("backup_label\x00")) && len(head) > magicAt && bytes.HasPrefix(head[magicAt:], []byte("ustar"))
 }
 
 // sqlitePage returns the page size that a header states, or 0.

@@ -9,6 +9,9 @@ import (
 	"holdfast/snapshot/pieces/piecestest"
 )
 
+// tarOf returns the start of an archive whose first file has a name.
+func tarOf(name string) string { return name + string(make([]byte, 257-len(name))) + "ustar\x0000" }
+
 func heads() map[string]Kind {
 	dump := Kind{isDump: true}
 	return map[string]Kind{
@@ -18,6 +21,10 @@ func heads() map[string]Kind {
 		"SQLite format 3\x00\x00\x00":         {},
 		"SQLite format 3\x00\x10\x01":         {},
 		"SQLite format 3\x00\x10":             {},
+
+		tarOf("backup_label"):     dump,
+		tarOf("backup_label.old"): {},
+		"backup_label\x00":        {},
 
 		"--\n-- PostgreSQL database dump\n--\n":                                                                 dump,
 		"--\r\n-- PostgreSQL database cluster dump\r\n--\r\n":                                                   dump,

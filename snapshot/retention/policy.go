@@ -61,6 +61,7 @@ type Snapshot struct {
 
 	BeforeLoss bool // it is the last one before a sudden loss that is not accepted
 	AfterLoss  bool // it is the newest of a source with such a loss, which would end with it
+	NeededBase bool // the log of a database may still be restored from it
 
 	// Original is the same for a snapshot and its replacements, which are newer by Number. It may be empty.
 	Original string
@@ -155,6 +156,14 @@ func keepRevoked(all []Decision) {
 	for i := range all {
 		if d := &all[i]; d.Revoked && !d.Stays() {
 			d.because("its device is revoked")
+		}
+	}
+}
+
+func keepBases(all []Decision) {
+	for i := range all {
+		if d := &all[i]; d.NeededBase && !d.Stays() {
+			d.because("the base of a database's log")
 		}
 	}
 }

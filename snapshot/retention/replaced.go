@@ -44,5 +44,6 @@ func withReplaced(newestFirst []Snapshot, judge func([]Snapshot) []Decision) []D
 	}
 	keepSameTime(out)
 	keepRevoked(out)
+	keepBases(out)
 	return out
 }

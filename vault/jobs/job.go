@@ -22,6 +22,7 @@ type Job struct {
 	Timeout    time.Duration // zero for no limit
 	Log        LogKeys       // with absolute paths
 	settings   map[string]Setting
+	baseFlags  []string // see AsBase
 }
 
 // Setting is a key's value in force.

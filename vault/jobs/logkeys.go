@@ -3,6 +3,7 @@ package jobs
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -75,4 +76,28 @@ func (j Job) readLogKeys() (LogKeys, error) {
 		return LogKeys{}, errors.New(`log.every: give a time from "1s" to "60s"`)
 	}
 	return k, nil
+}
+
+// AsBase returns the job for a run that makes a base: its snapshot has one more tag, and its command some flags.
+func (j Job) AsBase(tag string, flags []string) Job {
+	j.settings = maps.Clone(j.settings)
+	j.baseFlags = flags
+	tags, _ := keyNamed("tags") // the table has it
+	j.settings[tags.name] = Setting{key: tags, values: append(j.Written(tags.name), tag)}
+	if !j.Has("small-chunks") { // whole chunks would cost more each night than the day's log
+		j.Override("small-chunks", "true", "default")
+	}
+	return j
+}
+
+// Command returns the program and the arguments that a run starts, and the variables that these get.
+func (j Job) Command() (words, env []string) {
+	for _, word := range j.Values("command") {
+		if word == BaseFlags {
+			words = append(words, j.baseFlags...)
+		} else {
+			words = append(words, word)
+		}
+	}
+	return words, []string{EnvBaseFlags + "=" + strings.Join(j.baseFlags, " ")}
 }

@@ -58,11 +58,15 @@ func (b Book) Record(ctx context.Context, s State, r Recording) (State, error) {
 	if r.Await != nil {
 		r.Await()
 	}
+	if s.Log != nil {
+		s = b.withLogAt(s, now())
+	}
 	before := s
 	before.Since = now()      // this run makes up for any that was missed
 	warn(r.Tell(ctx, before)) // a killed run, which this one would hide
 	failed := unlessPanic(r.Work)
-	s.Now, s.Unread = now(), nil
+	s = b.withLogAt(s, now())
+	s.Unread = nil
 	run.runs.Cause = r.causeOf(failed)
 	run.runs.DiskAdvice = ""
 	if failed != nil && r.DiskAdvice != nil {

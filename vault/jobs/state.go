@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -32,6 +33,7 @@ type State struct {
 	Setup
 	Timer
 	Runs
+	Following
 	Unread    error
 	Stranded  []string // see Book.SetStranded
 	Undumped  []Server // see Book.SetUndumped
@@ -69,7 +71,7 @@ func (b Book) State(job string, now time.Time) (s State, known bool) {
 	if !validName().MatchString(job) {
 		return s, false
 	}
-	s.Unread = errors.Join(b.read(job, setupFile, &s.Setup), b.read(job, timerFile, &s.Timer), b.readRuns(job, &s.Runs))
+	s.Unread = errors.Join(b.read(job, setupFile, &s.Setup), b.read(job, timerFile, &s.Timer), b.readRuns(job, &s.Runs), b.readFollowing(job, &s.Following))
 	_ = b.read(job, strandedFile, &s.Stranded)   // the next run writes it again
 	_ = b.read(job, undumpedFile, &s.Undumped)   // the next run writes it again
 	_ = b.read(job, unmountedFile, &s.Unmounted) // the next run writes it again
@@ -121,6 +123,8 @@ func (s State) Result() Result {
 	switch {
 	case s.Unread != nil:
 		return Unknown
+	case !s.LogFailedAt().IsZero(): // it loses more than a run that has failed or was missed
+		return Failed
 	case s.isBlocked(), !s.Schedule.IsZero() && s.Now.Sub(s.Due()) > grace:
 		return Missed
 	case s.Error != "":
@@ -140,7 +144,7 @@ func (s State) Alarm() string {
 	case Waiting, Running, OK:
 		return ""
 	case Failed:
-		since = s.Ended
+		since = cmp.Or(s.LogFailedAt(), s.Ended)
 	case Missed:
 		since = s.Due()
 	}

@@ -83,7 +83,7 @@ func runBackup(ctx context.Context, a *cli.App, f backupflags.Settings) error {
 	if f.DryRun {
 		return dryRun(ctx, a, req)
 	}
-	return store(ctx, a, req, metrics)
+	return store(ctx, a, req, metrics, f.Stored)
 }
 
 // backupConfig turns settings into what to back up, with its Paths as they are written. The function that it returns
@@ -154,6 +154,7 @@ func streamConfig(ctx context.Context, a *cli.App, b backuprun.Backup, f backupf
 	}
 	s := &commandStream{cmd: exec.CommandContext(ctx, f.Args[0], f.Args[1:]...), forAlarm: a.Forward != nil}
 	s.cmd.Dir, s.cmd.Stderr = string(f.Origin.Dir), a.Err
+	s.cmd.Env = append(s.cmd.Environ(), f.Env...)
 	shell.CancelChildren(ctx, s.cmd)
 	if s.cmd.Err != nil {
 		return b, nothing, cannotRun(s.cmd.Err)

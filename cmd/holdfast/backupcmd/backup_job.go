@@ -4,17 +4,19 @@ import (
 	"context"
 	"errors"
 
+	"holdfast/app/backup"
 	"holdfast/cmd/holdfast/backupflags"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/vault/jobs"
 )
 
-// ForJob makes a job's backup, or only shows what it would store.
-func ForJob(ctx context.Context, outer *cli.App, j jobs.Job, dryRun bool) error {
+// ForJob makes a job's backup, or only shows what it would store. Stored may be nil.
+func ForJob(ctx context.Context, outer *cli.App, j jobs.Job, dryRun bool, stored func(backup.Result)) error {
 	a, f, err := readJob(outer, j)
 	if err != nil {
 		return err
 	}
+	f.Stored = stored
 	if dryRun {
 		f.DryRun, a.Verbose = true, outer.Verbose
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // store makes the snapshot, and tells of it.
-func store(ctx context.Context, a *cli.App, req backup.Request, metrics metricsFile) error {
+func store(ctx context.Context, a *cli.App, req backup.Request, metrics metricsFile, stored func(backup.Result)) error {
 	defer cli.CollectForBackup()()
 	s, err := a.OpenToAdd(ctx)
 	if err != nil {
@@ -46,6 +46,9 @@ func store(ctx context.Context, a *cli.App, req backup.Request, metrics metricsF
 		return announce.TellNewsDespite(ctx, a, s, metrics.path, err)
 	}
 
+	if stored != nil {
+		stored(r)
+	}
 	took := time.Since(start)
 	printBackup(a, req.Backup, r.Result, took, changesSince(ctx, a, s, r.Result, current))
 	news := announce.TellNews(ctx, a, s)

@@ -3,6 +3,7 @@ package backupflags
 import (
 	"github.com/spf13/cobra"
 
+	"holdfast/app/backup"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/snapshot/archiver"
 	"holdfast/vault/backuprun"
@@ -20,6 +21,8 @@ type Settings struct {
 	Command                                                     bool
 	Order                                                       patternOrder
 	Restic                                                      ResticFlags
+	Env                                                         []string            // for the command, besides this process's
+	Stored                                                      func(backup.Result) // is called as soon as the snapshot is final; may be nil
 	SmallChunks                                                 backuprun.SmallChunks
 
 	smallChunks smallChunksFlag

@@ -10,7 +10,8 @@ import (
 func OfJob(a *cli.App, j jobs.Job) (Settings, error) {
 	f := Settings{Origin: Origin{Job: &j, Dir: workdir.Dir(j.Dir())}, Args: j.Values("paths")}
 	if j.Value("command") != "" {
-		f.Command, f.Args = true, j.Values("command")
+		f.Command = true
+		f.Args, f.Env = j.Command()
 	}
 	if err := cli.ReadKeys(j, f.addKeyed); err != nil {
 		return f, err

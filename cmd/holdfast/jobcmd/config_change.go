@@ -33,6 +33,7 @@ type jobChange struct {
 	a            *cli.App
 	keep         []string
 	noIgnoreFile bool
+	noLog        bool
 	timers       unattended.Flags // for a job that has no timer yet
 	book         jobs.Book
 }
@@ -52,6 +53,9 @@ func (w Work) configChange(a *cli.App) *cobra.Command {
 				return err
 			}
 			ch.book = f.Book
+			if ch.noLog {
+				return ch.turnOffLog(c, f.Config, args[0])
+			}
 			return ch.run(c.Context(), f.Config, args[0])
 		},
 	}
@@ -64,6 +68,7 @@ func (w Work) configChange(a *cli.App) *cobra.Command {
 	fl.BoolVar(&ch.noIgnoreFile, "no-ignore-file", false, "no longer apply ignore files")
 	fl.StringArrayVar(&ch.WithoutDump, "without-dump", nil, "accept that the database at this `path` has no dump, and may be torn; can be repeated")
 	fl.Bool(setup.SmallChunksKey, false, "send only what has changed in SQLite files and SQL dumps; =false turns it off")
+	fl.BoolVar(&ch.noLog, "no-continuous", false, "stop keeping every second of the job's database, and tell all routes; its dumps go on")
 	fl.StringVar(&ch.Schedule, "schedule", "", "the job's `times`, such as 'mon-fri 22:00'")
 	fl.StringArrayVar(&ch.keep, "keep", nil, "set a keep `rule`, such as daily=7 or hold=true; daily= removes it; can be repeated, or list rules with commas")
 	fl.String("mail", "", "mail `addresses` for alarms, with commas between them")

@@ -66,6 +66,9 @@ func (w Work) configCheck(a *cli.App) *cobra.Command {
 }
 
 func warnUninstalled(a *cli.App, j jobs.Job, s jobs.State) {
+	if text, next := logMismatch(j, s); text != "" {
+		a.Warn("%s; next: %v", text, next)
+	}
 	switch {
 	case j.Schedule.String() == s.Schedule.String():
 	case j.Schedule.IsZero():
@@ -80,7 +83,7 @@ func (w Work) checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.J
 		return err
 	}
 	p, noVault := jobProfile(j)
-	found := []error{noVault, w.checkSources(ctx, a, j), j.NotifyConfig().Check(), j.NotifyConfig().CheckFiles()}
+	found := []error{noVault, w.checkSources(ctx, a, j), jobrun.CheckLog(j), j.NotifyConfig().Check(), j.NotifyConfig().CheckFiles()}
 	var rules deleting.KeepRules
 	if j.Keeps() && noVault == nil {
 		var err error

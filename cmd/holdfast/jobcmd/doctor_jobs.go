@@ -49,12 +49,16 @@ func (e *examination) configuration(c *cobra.Command, f unattended.JobFiles) {
 		}
 		e.good("configuration", "job %s is valid", j.Name)
 		e.unheld(j)
-		if servers.TakesGlobalLock(c.Context(), j.Values("command")) {
+		if !j.HasLog() && servers.TakesGlobalLock(c.Context(), j.Values("command")) {
 			e.note(node.Dubious, "configuration", remedy.Stepf("add %q to its command in %s", servers.WithoutGTIDs, j.File),
 				"job %s takes a global lock on a MySQL with GTIDs, which stops all writes behind a long query", j.Name)
 		}
 		e.links(c.Context(), j, all)
-		switch s, _ := f.Book.State(j.Name, e.a.Clock()); {
+		s, _ := f.Book.State(j.Name, e.a.Clock())
+		if text, next := logMismatch(j, s); text != "" {
+			e.note(node.Dubious, "schedule", next, "%s", text)
+		}
+		switch {
 		case j.Schedule.String() == s.Schedule.String():
 		case j.Schedule.IsZero():
 			e.note(node.Dubious, "schedule", remedy.Command{"schedule", "remove", j.Name}.Step(), "job %s has no schedule, but %q is still installed", j.Name, s.Schedule)
@@ -67,7 +71,7 @@ func (e *examination) configuration(c *cobra.Command, f unattended.JobFiles) {
 // runs checks a job's past runs, and that its timer will find it again. Stopped says that the timer has a finding.
 func (e *examination) runs(s jobs.State, stopped bool) {
 	switch _, err := jobrun.Load(s.File, []string{s.Name}); {
-	case s.Alarm() != "":
+	case s.Alarm() != "", s.Log != nil && !s.LogRuns:
 		e.note(node.Bad, "schedule", health.JobNext(s), "%s", health.JobText(s))
 	case err != nil && !s.Schedule.IsZero():
 		e.failed("schedule", err)

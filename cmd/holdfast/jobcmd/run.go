@@ -1,8 +1,10 @@
 package jobcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -18,7 +20,7 @@ import (
 )
 
 func (w Work) RunCommand(a *cli.App) *cobra.Command {
-	var dry, finish bool
+	var dry, finish, follow bool
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "run [JOB]", Short: "run a job of holdfast.toml", Args: cli.Between(0, 1),
@@ -35,9 +37,12 @@ func (w Work) RunCommand(a *cli.App) *cobra.Command {
 			if finish && dry {
 				return exit.Usagef("--finish and --dry-run exclude each other")
 			}
+			if follow && cmp.Or(dry, finish) {
+				return exit.Usagef("--follow excludes --finish and --dry-run")
+			}
 			f, name, err := chooseJob(c, args)
 			if err != nil {
-				if isReal := !dry && !finish; isReal && f.Config != "" {
+				if isReal := !dry && !finish && !follow; isReal && f.Config != "" {
 					w.runner(a, f.Book).TellUnchosen(c.Context(), f.Config, err)
 				}
 				return err
@@ -45,6 +50,8 @@ func (w Work) RunCommand(a *cli.App) *cobra.Command {
 			runner := w.runner(a, f.Book)
 			req := jobrun.Request{File: f.Config, Job: name, Wait: wait, Override: func(j jobs.Job) { override(a, j, overridesOf(a, c)) }}
 			switch {
+			case follow:
+				return followJob(c.Context(), a, runner, req)
 			case finish:
 				return runner.Finish(c.Context(), f.Config, name)
 			case dry:
@@ -57,10 +64,23 @@ func (w Work) RunCommand(a *cli.App) *cobra.Command {
 	c.Flags().CountVarP(&a.Verbose, "verbose", "v", "with --dry-run, list each path that would be taken or left out")
 	c.Flags().Bool("allow-empty", false, "accept an empty dump, and folders that held files and are now empty, in this run")
 	c.Flags().BoolVar(&finish, "finish", false, "only run the hooks after and unmount, and only if the last run was killed before them; timers do this")
+	c.Flags().BoolVar(&follow, "follow", false, "send the log of the job's database until stopped, and run the job when that needs a base; a service does this")
 	unattended.WaitFlag(c, &wait)
 	unattended.ConfigFlag(c.PersistentFlags(), new(string))
 	a.LineFlags(c)
 	return c
+}
+
+// followJob is run --follow. A log has one vault, so only the file names that, also for the runs that make its bases.
+func followJob(ctx context.Context, a *cli.App, runner jobrun.Runner, req jobrun.Request) error {
+	if a.Vault != "" {
+		return exit.Usagef("--follow takes its settings from the file; set vault there")
+	}
+	if err := os.Unsetenv(cli.EnvVault); err != nil {
+		return err
+	}
+	defer cli.CollectSooner()()
+	return runner.Follow(ctx, req.File, req.Job)
 }
 
 // chooseJob returns the name that was typed, or else that of the file's only job.
@@ -97,14 +117,14 @@ func onlyJob(file string) (string, error) {
 	return "", exit.WithRemedy(fmt.Errorf("there are several jobs: %s", strings.Join(names, ", ")), exit.Usage, remedy.Stepf("name one of them: %v", remedy.Command{"run", names[0]}))
 }
 
-// Run runs a job of a file in the app's vault, as holdfast run does.
+// Run runs a job of a file in the app's vault, as holdfast run does. For a job with a log, it waits until that names a base.
 func (w Work) Run(ctx context.Context, a *cli.App, file, name string) error {
 	f, err := unattended.FindJobs(file)
 	if err != nil {
 		return err
 	}
 	inVault := func(j jobs.Job) { override(a, j, map[string]string{"vault": a.Vault}) }
-	return a.Advised(ctx, "run", w.runner(a, f.Book).Run(ctx, jobrun.Request{File: f.Config, Job: name, Override: inVault}))
+	return a.Advised(ctx, "run", w.runner(a, f.Book).RunToBase(ctx, jobrun.Request{File: f.Config, Job: name, Override: inVault}))
 }
 
 func (w Work) readRules(a *cli.App, j jobs.Job) (KeepRules, error) {
@@ -133,7 +153,7 @@ func (w Work) previewJob(ctx context.Context, a *cli.App, runner jobrun.Runner, 
 		a.Say("would store the output of %s as %s", command[0], j.Value("stdin-name"))
 		err = w.CheckBackup(ctx, a, j)
 	} else {
-		err = w.Backup(ctx, a, j, true)
+		err = w.Backup(ctx, a, j, true, nil)
 	}
 	if err != nil || !j.Keeps() {
 		return err

@@ -32,6 +32,7 @@ func (r jobRun) show(event jobrun.Event) {
 	case jobrun.Began:
 		r.follow(e.Job)
 	case jobrun.Succeeded:
+		e.State.Log = nil // its service has yet to take up the new base
 		if len(r.a.Caption) == 0 {
 			r.a.Say("%s", health.JobText(e.State))
 		}

@@ -47,7 +47,7 @@ func (jobRun) Alarm(s jobs.State) notify.Message {
 	if alarms := health.OfJobs([]jobs.State{s}); len(alarms) > 0 {
 		m.Message = host + ": " + alarms[0].String()
 	} else {
-		m.ID, m.Kind, m.Open = fmt.Sprintf("job_recovered/%s/%d", s.Name, s.Ended.UnixMilli()), "job_recovered", false
+		m.ID, m.Kind, m.Open = fmt.Sprintf("job_recovered/%s/%d", s.Name, max(s.Ended.UnixMilli(), s.LogHeard.UnixMilli())), "job_recovered", false
 		m.Message = host + ": RECOVERED: " + health.JobText(s)
 	}
 	return m.Wrap(m.Kind, m.Open, m.Message, m)

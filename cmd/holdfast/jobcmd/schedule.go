@@ -114,7 +114,7 @@ func (w Work) scheduleCheck(a *cli.App) *cobra.Command {
 func scheduleRemove(a *cli.App) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
-		Use: "remove JOB...", Short: "remove the timers of jobs and end their alarms; snapshots stay", Example: "  holdfast schedule remove shop",
+		Use: "remove JOB...", Short: "remove the timers and services of jobs and end their alarms; snapshots stay", Example: "  holdfast schedule remove shop",
 		RunE: func(c *cobra.Command, names []string) error {
 			if all == (len(names) > 0) {
 				return exit.Usagef("name the jobs to remove, or give --all")
@@ -150,6 +150,9 @@ func (removeMessage) MessageType() string { return "schedule_remove" }
 func removeJob(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State) error {
 	if s.Unread != nil && s.Scheduler == "" {
 		a.Warn("the records of job %s cannot be read; if it has the timer %s, remove that by hand", s.Name, JobUnit(s.Name, homeSuffix()))
+	}
+	if err := endLog(ctx, a, book, s); err != nil {
+		return err
 	}
 	if err := removeJobTimers(ctx, book, s); err != nil {
 		return err

@@ -31,7 +31,8 @@ func (w Work) scheduleInstall(a *cli.App) *cobra.Command {
 		Long: "Checks the jobs, then prints, writes and starts a timer for each, and one that runs holdfast\n" +
 			"schedule check every hour. No job starts before its next time. Run it again after changing a\n" +
 			"schedule; other changes of the file apply at the next run. With --scheduler none, start the jobs\n" +
-			"yourself: missed runs still raise an alarm. Each notify route gets a test message.\n\n" +
+			"yourself: missed runs still raise an alarm. Each notify route gets a test message.\n" +
+			"A job with the keys of log also gets a service, which sends its database's log from now on.\n\n" +
 			"After the program has moved, or a timer was turned off, use --repair. It points all installed timers\n" +
 			"and services to this program and turns them on, also those of drills, watches, gateways and nodes.\n" +
 			"Their times, flags and variables stay.",
@@ -42,6 +43,11 @@ func (w Work) scheduleInstall(a *cli.App) *cobra.Command {
 			}
 			if a.Vault != "" || c.Flags().Changed("retry-lock") {
 				return exit.Usagef("a timer takes its settings from the file; set vault and retry-lock there")
+			}
+			if !f.Dry {
+				if err := endDroppedLogs(c.Context(), a, book); err != nil {
+					return err
+				}
 			}
 			all, err := w.schedulable(a, c, book, all)
 			if err != nil {
@@ -126,6 +132,9 @@ func InstallJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job
 		if err == nil && !f.Dry {
 			err = recordTimer(ctx, a, book, j, f)
 		}
+		if err == nil && j.HasLog() {
+			err = installLog(ctx, a, book, j, f)
+		}
 		if err != nil {
 			return err
 		}
@@ -138,12 +147,15 @@ func InstallJobs(ctx context.Context, a *cli.App, book jobs.Book, all []jobs.Job
 	return nil
 }
 
-// HasTimer reports whether a job's schedule is installed as the file has it, and its timer is still there.
+// HasTimer reports whether a job's schedule is installed as the file has it, and its timer and its service are still there.
 func HasTimer(ctx context.Context, book jobs.Book, j jobs.Job) bool {
 	s, _ := book.State(j.Name, time.Time{})
 	with := timer.Scheduler(s.Scheduler)
 	if s.Schedule.String() != j.Schedule.String() || !with.Valid() {
 		return with == noScheduler
+	}
+	if j.HasLog() && !s.LogRuns {
+		return false
 	}
 	t, err := unattended.Named(JobUnit(j.Name, homeSuffix()), s.User)
 	return err == nil && with.Has(ctx, t)
@@ -177,7 +189,11 @@ func recordTimer(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, f 
 		Home: os.Getenv(cli.EnvHome), Suffix: homeSuffix(),
 	}
 	if old.Scheduler != t.Scheduler || old.User != t.User && f.Scheduler.Scoped() {
-		if err := removeJobTimers(ctx, book, old); err != nil {
+		err := removeJobTimers(ctx, book, old)
+		if err == nil && old.Log != nil {
+			err = removeLogService(ctx, old)
+		}
+		if err != nil {
 			return err
 		}
 	} else if err := removeNamedTimers(ctx, old, formerSuffixes(old), true); err != nil {

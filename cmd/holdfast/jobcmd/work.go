@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"holdfast/app/backup"
 	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
@@ -24,7 +25,7 @@ import (
 
 // Work is what jobs need of other commands. Each field has the function of that command.
 type Work struct {
-	Backup          func(ctx context.Context, a *cli.App, j jobs.Job, dryRun bool) error
+	Backup          func(ctx context.Context, a *cli.App, j jobs.Job, dryRun bool, stored func(backup.Result)) error
 	CheckBackup     func(context.Context, *cli.App, jobs.Job) error
 	ReadRules       func(*cli.App, jobs.Job, local.Profile) (KeepRules, error)
 	UpdateCopies    func(ctx context.Context, a *cli.App, vaultName string) (failed, stopped bool)
@@ -54,8 +55,8 @@ type jobRun struct {
 	book jobs.Book
 }
 
-func (r jobRun) Backup(ctx context.Context, j jobs.Job) error {
-	return r.work.Backup(ctx, r.a, j, false)
+func (r jobRun) Backup(ctx context.Context, j jobs.Job, stored func(backup.Result)) error {
+	return r.work.Backup(ctx, r.a, j, false, stored)
 }
 
 func (r jobRun) Forget(ctx context.Context, j jobs.Job) error {

@@ -17,6 +17,8 @@ func isService(c *cobra.Command) bool {
 	switch cli.VerbPath(c) {
 	case "serve s3", "serve ipfs", "node run", "store run":
 		return true
+	case "run":
+		return isOn("follow")
 	case "watch":
 		return !isOn("once")
 	case "offsite keep":

@@ -110,6 +110,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"run": {
 			{Flags: "wait-for-network", With: "dry-run", Why: "a dry run does not wait"},
 			{Flags: "wait-for-network allow-empty", With: "finish", Why: "--finish makes no backup"},
+			{Flags: "wait-for-network allow-empty retry-lock limit-upload limit-download", With: "follow", Why: "--follow takes its settings from the file"},
 		},
 		"s3 pair export":     {{Flags: "device", Without: "phrase-file", Why: "only --phrase-file enrols a device"}},
 		"s3 service install": s3Gateway,

@@ -86,10 +86,10 @@ func (o Origin) Wrap(kind string, open bool, text string, line cli.Message) noti
 	return m
 }
 
-// EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds test, job_test and route_changed.
+// EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds test, job_test, route_changed and log_ended.
 type EventMessage struct {
 	ID      string   `json:"id"`   // of this event
-	Kind    string   `json:"kind"` // test, job_test or route_changed
+	Kind    string   `json:"kind"` // test, job_test, route_changed or log_ended
 	Who     string   `json:"who"`  // the machine
 	Open    bool     `json:"open"` // the event still needs a person
 	Message string   `json:"message"`
@@ -126,6 +126,16 @@ func RouteChange(vault, job string, to []notify.Route) notify.Message {
 		ID: fmt.Sprintf("route_changed/%s/%d", job, now.UnixMilli()), Kind: "route_changed", Who: cli.Hostname(), Time: cli.Time(now), Job: job,
 		Origin: OriginOf(vault), Message: fmt.Sprintf("%s: the alarm route of job %s is being changed to: %s. "+
 			"If you do not expect that, check who uses this machine.", cli.Hostname(), job, strings.Join(labels, ", ")),
+	}.Wrapped()
+}
+
+// LogEnd tells that a job no longer keeps the log of a database.
+func LogEnd(vault, job, database string) notify.Message {
+	now := time.Now()
+	return EventMessage{
+		ID: fmt.Sprintf("log_ended/%s/%d", job, now.UnixMilli()), Kind: "log_ended", Who: cli.Hostname(), Time: cli.Time(now), Job: job,
+		Origin: OriginOf(vault), Message: fmt.Sprintf("%s: the log of database %s is being turned off, so only its dumps will be kept. "+
+			"If you do not expect that, check who uses this machine.", cli.Hostname(), database),
 	}.Wrapped()
 }
 

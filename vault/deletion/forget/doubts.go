@@ -8,7 +8,7 @@ import (
 	"holdfast/vault/catalog"
 )
 
-// doubts returns a function that marks the snapshots which wait for a person.
+// doubts returns a function that marks the snapshots which wait for a person, or which a log needs.
 func (pl *Planner) doubts(ctx context.Context) (func(catalog.Snapshot, retention.Snapshot) retention.Snapshot, error) {
 	foreign, err := pl.catalog.Foreign()
 	if err != nil {
@@ -34,6 +34,7 @@ func (pl *Planner) doubts(ctx context.Context) (func(catalog.Snapshot, retention
 	}
 	return func(snap catalog.Snapshot, s retention.Snapshot) retention.Snapshot {
 		s.Foreign, s.BeforeLoss, s.AfterLoss = foreign[snap.Link.CID], before[snap.Original()], newest[snap.ID()]
+		s.NeededBase = !s.Partial && isNeededBase(s.Tags, pl.Options.Now().Sub(s.Time), pl.Charter().Terms())
 		return s
 	}, nil
 }
