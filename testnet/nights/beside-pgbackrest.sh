@@ -6,7 +6,7 @@
 #
 # SCALE is pgbench's; 70 makes 1 GB. SECONDS is the length of each timed run. COMPRESS names pgBackRest's compression.
 # It needs root, holdfast in PATH, Debian's postgresql and pgbackrest, and 20 GB in TMPDIR.
-set -euo pipefail
+set -euE -o pipefail
 scale=${1:-70} seconds=${2:-15} part=${3:-}
 me=$(readlink -f "$0")
 if [ -z "$part" ]; then
@@ -19,11 +19,11 @@ fi
 cd "$T"
 PATH=$T/bin:$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/initdb | tail -n 1)"):$PATH
 export PGHOST=$T/socket PGUSER=postgres
-trap 'echo "line $LINENO has failed"; tail -n 20 said' ERR
+trap 'echo "line $LINENO has failed"; tail -n 20 said ./*/server.log' ERR
 
 as=(setpriv --reuid postgres --regid postgres --clear-groups)
-backrest="pgbackrest --no-config --stanza=shop --repo1-path=$T/repo --lock-path=$T/repo/lock --log-level-file=off --repo1-cipher-type=aes-256-cbc"
-export PGBACKREST_REPO1_CIPHER_PASS=benchmark
+backrest="pgbackrest --no-config --stanza=shop --repo1-path=$T/repo --lock-path=$T/repo/lock --log-level-file=off"
+export PGBACKREST_REPO1_CIPHER_TYPE=aes-256-cbc PGBACKREST_REPO1_CIPHER_PASS=benchmark
 compress=--compress-type=${COMPRESS:-gz}
 
 on() { HOME=$T/$1 HOLDFAST_HOME=$T/$1/home HOLDFAST_CACHE=$T/$1/cache holdfast "${@:2}" </dev/null >said 2>&1; }
@@ -34,6 +34,7 @@ calc() { awk "BEGIN { printf \"%.2f\", $1 }"; }
 lsn() { sql "select pg_current_wal_lsn() - '0/0'"; }
 # cpu prints the seconds of some processes, and of the children that they have waited for.
 cpu() { for pid; do sed 's/.*) //' "/proc/$pid/stat"; done | awk '{ n += $12 + $13 + $14 + $15 } END { print n / 100 }'; }
+memory() { awk '/^RssAnon/ { own = $2 } /^VmHWM/ { peak = $2 } END { printf "%d and %d", own / 1024, peak / 1024 }' "/proc/$1/status"; }
 archive_with() { sql "alter system set archive_command = '$1'" && sql 'select pg_reload_conf()' >/dev/null; }
 is_archived() { ! ls srv/db/pg_wal/archive_status/*.ready; }
 await_service() {
@@ -72,7 +73,7 @@ production() {
 	done
 
 	archive_with "$push"
-	"${as[@]}" $backrest $compress "${here[@]}" backup --start-fast --process-max=2 --repo1-retention-full=1
+	"${as[@]}" $backrest $compress "${here[@]}" backup --type=full --start-fast --process-max=2 --repo1-retention-full=1
 	on shop run postgresql-base
 	await_service
 	await is_archived
@@ -87,8 +88,7 @@ production() {
 	log=$(calc "($(lsn) - $log) / 1e9")
 	echo "CPU seconds for each of $log GB of log: the service $(calc "($(cpu "$service") - $ours) / $log")," \
 		"its gateway $(calc "($(cpu "$gateway") - $through) / $log"), pgBackRest $(calc "($(cpu "$archiver") - $theirs) / $log")"
-	echo "peak memory: the service $(awk '/VmHWM/ { print int($2 / 1024) }' "/proc/$service/status") MiB," \
-		"its gateway $(awk '/VmHWM/ { print int($2 / 1024) }' "/proc/$gateway/status") MiB"
+	echo "memory in MiB, anonymous and at its peak with the program's file: the service $(memory "$service"), its gateway $(memory "$gateway")"
 
 	echo 'insert into orders default values' >order.sql
 	pgbench -n -f order.sql -R 50 -T $((seconds * 3)) postgres >/dev/null
@@ -108,7 +108,7 @@ town() {
 	ip link set lo up
 	chmod 755 .
 	mkdir bin office shop rescue srv
-	install -d -o postgres socket repo srv/db
+	install -d -o postgres -g postgres socket repo srv/db
 	printf '#!/bin/sh\ncase $1 in -l) cat "$HOME/crontab" 2>/dev/null ;; *) cat "${1:--}" >"$HOME/crontab" ;; esac; exit 0\n' >bin/crontab
 	printf '#!/bin/sh\n[ "$3" = cron.target ]\n' >bin/systemctl
 	chmod +x bin/*
@@ -125,11 +125,11 @@ town() {
 	sh -ec "$(grep -o 'runuser .*pg_ctl.*' said) -o '-k $T/socket -h \"\"'" >said 2>&1
 	judge holdfast "$began"
 
-	install -d -o postgres -m 700 pgbackrest
+	install -d -o postgres -g postgres -m 700 pgbackrest
 	began=$EPOCHREALTIME
 	"${as[@]}" $backrest --pg1-path="$T/pgbackrest" restore --archive-mode=off --process-max=2
 	echo "pgbackrest: the files after $(calc "$EPOCHREALTIME - $began") s"
-	"${as[@]}" pg_ctl start -t 3600 -D pgbackrest -o "-k $T/socket -h ''" -l pgbackrest/server.log >said
+	"${as[@]}" pg_ctl start -t 3600 -D "$T/pgbackrest" -o "-k $T/socket -h ''" -l pgbackrest/server.log >said
 	judge pgbackrest "$began"
 }
 
