@@ -168,6 +168,7 @@ func testPostgreSQL(m *machine) {
 	m.run(fmt.Sprintf(`echo "data_directory = '%[1]s/live'
 max_prepared_transactions = 7" >>etc/postgresql.conf && echo "listen_addresses = ''
 unix_socket_directories = '%[1]s'
+wal_keep_size = 128MB
 archive_mode = on
 archive_command = 'touch %[1]s/archived'" >>live/postgresql.auto.conf && touch live/standby.signal`, m.dir))
 	m.Cleanup(func() { stop("live") })

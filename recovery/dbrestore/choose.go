@@ -53,25 +53,39 @@ func (s *Source) Choose(ctx context.Context, name string, q dblog.Query) (c Choi
 	if c.Point, err = dblog.Find(ctx, c.archive, q); err != nil {
 		return c, err
 	}
-	c.Snapshot, err = s.baseOf(ctx, c.Point, bases)
-	return c, err
+	p, found, err := c.WithBase(ctx, c.archive, func(b dblog.Base) bool { _, isKept := baseAmong(bases, b); return isKept })
+	if err != nil {
+		return c, err
+	}
+	if !found {
+		c.Snapshot, err = s.unlistedBase(ctx, c.Base)
+		return c, err
+	}
+	c.Point = p
+	c.Snapshot, _ = baseAmong(bases, c.Base)
+	return c, nil
 }
 
-// baseOf also takes a snapshot that was carried whole from the one that the log names.
-func (s *Source) baseOf(ctx context.Context, p dblog.Point, bases []catalog.Snapshot) (catalog.Snapshot, error) {
-	id := p.Base.Snapshot
-	if i := slices.IndexFunc(bases, func(b catalog.Snapshot) bool { return b.ID() == id }); i >= 0 {
-		return bases[i], nil
+// baseAmong also takes a snapshot that was carried whole from the one that the log names.
+func baseAmong(bases []catalog.Snapshot, named dblog.Base) (_ catalog.Snapshot, found bool) {
+	i := slices.IndexFunc(bases, func(b catalog.Snapshot) bool { return b.ID() == named.Snapshot })
+	if i < 0 {
+		i = slices.IndexFunc(bases, func(b catalog.Snapshot) bool { return b.Original() == named.Snapshot && b.Rewrites() == 0 })
 	}
-	if i := slices.IndexFunc(bases, func(b catalog.Snapshot) bool { return b.Original() == id && b.Rewrites() == 0 }); i >= 0 {
-		return bases[i], nil
+	if i < 0 {
+		return catalog.Snapshot{}, false
 	}
-	snap, err := s.resolve(ctx, id)
+	return bases[i], true
+}
+
+// unlistedBase says why a base is not listed. Disks may still have one that was deleted.
+func (s *Source) unlistedBase(ctx context.Context, named dblog.Base) (catalog.Snapshot, error) {
+	snap, err := s.resolve(ctx, named.Snapshot)
 	if errors.Is(err, catalog.ErrNoSnapshot) {
 		return snap, fmt.Errorf("%w: %w", ErrNoBase, err)
 	}
 	if err == nil && !snap.Open {
-		return snap, fmt.Errorf("%w: snapshot %.8s cannot be opened: %w", ErrNoBase, id, snap.Closed)
+		return snap, fmt.Errorf("%w: snapshot %.8s cannot be opened: %w", ErrNoBase, named.Snapshot, snap.Closed)
 	}
 	return snap, err
 }

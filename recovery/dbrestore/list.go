@@ -14,9 +14,13 @@ import (
 // maxHosts bounds the search for the machines that have sent one database's log.
 const maxHosts = 8
 
+// untilNamed is how soon the records name a base that is final.
+const untilNamed = dblog.MaxPause
+
 // Database is what one machine has sent of a database.
 type Database struct {
 	Name, Host string
+	HasRivals  bool         // other machines have sent this log too, so a restore may need the host
 	Server     dblog.Server // of the last second; zero without spans
 	Spans      []dblog.Span // the seconds that can be restored, the oldest first
 }
@@ -59,7 +63,7 @@ func (s *Source) list(ctx context.Context, name string, bases []catalog.Snapshot
 		if err != nil {
 			return all, err
 		}
-		known := len(all)
+		known, earliest := len(all), time.Time{}
 		for _, p := range points {
 			if slices.ContainsFunc(all, func(d Database) bool { return d.Host == p.Host }) {
 				continue
@@ -72,16 +76,44 @@ func (s *Source) list(ctx context.Context, name string, bases []catalog.Snapshot
 			if err != nil {
 				return all, err
 			}
+			if len(spans) == 0 {
+				continue
+			}
+			earliest = spans[0].From
+			if spans, err = withBases(ctx, own, p.Host, spans, bases); err != nil {
+				return all, err
+			}
 			if len(spans) > 0 {
-				all = append(all, Database{name, p.Host, p.Server, spans})
+				all = append(all, Database{Name: name, Host: p.Host, HasRivals: len(points) > 1, Server: p.Server, Spans: spans})
 			}
 		}
 		if len(all) == known {
 			break
 		}
-		before = all[len(all)-1].Spans[0].From.Add(-time.Second)
+		before = earliest.Add(-time.Second)
 	}
 	return all, nil
+}
+
+// withBases lets a span whose first base was deleted begin at the next one that is kept.
+func withBases(ctx context.Context, a Archive, host string, spans []dblog.Span, bases []catalog.Snapshot) (kept []dblog.Span, _ error) {
+	for _, span := range spans {
+		first, err := dblog.Find(ctx, a, dblog.Query{At: span.From, Host: host})
+		if err != nil && !errors.Is(err, dblog.ErrNoMark) {
+			return nil, err
+		}
+		if _, isKept := baseAmong(bases, first.Base); !isKept {
+			next := slices.IndexFunc(bases, func(b catalog.Snapshot) bool { return !b.When().Before(span.From) })
+			if next < 0 {
+				continue
+			}
+			span.From = bases[next].When().Add(untilNamed).Truncate(time.Second)
+		}
+		if !span.From.After(span.To) {
+			kept = append(kept, span)
+		}
+	}
+	return kept, nil
 }
 
 // eachHost is dblog.Find for each machine that was sending at a time.

@@ -3,6 +3,7 @@ package dblog
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -33,6 +34,24 @@ type Log struct {
 // Verify reads the chain from the point back to its base. A hole is ErrBroken.
 func (p Point) Verify(ctx context.Context, a Archive) (Log, error) {
 	return p.walk(ctx, a, func(Position, []byte) error { return nil })
+}
+
+// WithBase returns the point with the newest base of its chain that is still there. Keep rules delete most bases long
+// before the log. Found is false if the chain names no such base.
+func (p Point) WithBase(ctx context.Context, a Archive, isThere func(Base) bool) (_ Point, found bool, _ error) {
+	for r, err := range p.chain(ctx, a) {
+		if errors.Is(err, ErrBroken) { // its start has expired
+			break
+		}
+		if err != nil {
+			return p, false, err
+		}
+		if len(r.Marks) > 0 && isThere(r.Base) {
+			p.Base = r.Base
+			return p, true, nil
+		}
+	}
+	return p, false, nil
 }
 
 // walk passes the bytes between the base and the point to use, the last first. Each comes from a verified record.

@@ -217,6 +217,34 @@ func (s *logShop) refusesWrongInput(last time.Time) {
 	s.prints(exit.Usage, []string{"restore", "--database", "orders", "--target", s.Dir}, "is not empty")
 }
 
+// Keep rules thin out the bases, and the log goes on through them.
+func TestASecondOutlastsItsOwnBase(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	s := newLogShop(t, testnet.Config{})
+	defer s.killGateway()
+	kept := s.last.Base.Snapshot
+	s.send([]byte("a"), s.nextSecond())
+	s.last.Base.Snapshot = strings.Repeat("de1e7ed0", 8)
+	last := s.nextSecond()
+	s.send([]byte("b"), last)
+	s.Has(s.restores(exit.Done, "ab", "restore"), "its base is snapshot "+kept[:8])
+
+	// After a break, no earlier base serves.
+	s.link = dblog.Link{}
+	s.last = dblog.Record{Host: "new", Server: s.last.Server, Base: s.last.Base, Start: dblog.Position{File: binlog}}
+	s.last.First = last.Unix()
+	s.send([]byte("c"), s.nextSecond())
+	restore := []string{"restore", "--database", "orders", "--target", t.TempDir()}
+	s.prints(exit.Usage, restore, "with --host: db, new")
+	s.prints(exit.Failed, append(restore, "--host", "new"), "the base of that second is not there")
+	s.On("empty")
+	out, _ := s.Run(0, "recover", "--phrase-file", s.Kit)
+	if s.Has(out, " to "+typed.FormatTime(last)); strings.Count(out, "any second") != 1 {
+		t.Errorf("a recovery names seconds without a base:\n%s", out)
+	}
+}
+
 func TestAHoleInALogFailsRestoreAndDrill(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)

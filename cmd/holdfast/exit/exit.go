@@ -26,7 +26,7 @@ type Kind struct {
 var (
 	Done        = Kind{0, "OK", "", "done; for a backup: certified, with at least the margin that `status` calls safe"}
 	Failed      = Kind{1, "E_FAILED", "permanent", "failed, nothing saved"}
-	Unread      = Kind{3, "E_SOURCE_UNREAD", "temporary", "done, but some source files could not be read, a source that held files is empty, a database may be torn, a bucket may lack its newest writes, or the first upload to a copy has not finished"}
+	Unread      = Kind{3, "E_SOURCE_UNREAD", "temporary", "done, but some source files could not be read, a source that held files is empty, a database may be torn, a bucket may lack its newest writes, a log lacks the chosen second, or the first upload to a copy has not finished"}
 	Below       = Kind{4, "E_BELOW_TARGET", "temporary", "saved, but the margin is below the one that `status` calls safe; for `check`: shards are missing"}
 	CannotStop  = Kind{7, "E_CANNOT_STOP", "temporary", "can-stop: no; for `node drain`: not safe to wipe"}
 	Attention   = Kind{8, "E_ATTENTION", "permanent", "`status --exit-code`: not every byte is safe, a source is overdue, a drill or job has failed or is overdue, an operator is leaving, the buckets or a gateway have an alarm, a sudden loss is not accepted, something waits that deletes or lowers protection, or one of these cannot be checked; for `check`: nothing is damaged, but the vault is not safe; for `setup`: the backup is saved, but another step has failed"}

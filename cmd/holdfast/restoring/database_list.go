@@ -45,7 +45,7 @@ func TellDatabases(ctx context.Context, a *cli.App, s *vault.Session, st poll.St
 func (src DatabaseSource) Tell(ctx context.Context, a *cli.App) (steps []messages.NextStep) {
 	all, err := src.List(ctx)
 	for _, d := range all {
-		hasOthers := slices.ContainsFunc(all, func(o dbrestore.Database) bool { return o.Name == d.Name && o.Host != d.Host })
+		hasOthers := d.HasRivals || slices.ContainsFunc(all, func(o dbrestore.Database) bool { return o.Name == d.Name && o.Host != d.Host })
 		title := d.Name + prose.Mark(hasOthers, " of host "+visible.Text(d.Host))
 		m := databaseMessage{Database: d.Name, Host: d.Host, Product: string(d.Server.Product), Spans: []databaseSpan{}}
 		if len(d.Spans) == 0 {
