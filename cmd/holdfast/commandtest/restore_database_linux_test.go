@@ -138,6 +138,7 @@ func TestADatabaseComesBackFromEverySource(t *testing.T) {
 	s.send([]byte("c"), last)
 	s.restores(exit.Done, "abc", "restore")
 	s.prints(exit.Done, []string{"drill"}, "the log of orders is unbroken from its base to "+typed.FormatTime(last), "the database idle, but no log")
+	s.prints(exit.Done, []string{"drill", "--offsite", usb}, "the log of orders is unbroken from its base to "+typed.FormatTime(good))
 
 	// The rogue has the gateway's key, and the device's.
 	s.put(s.keys[0], []byte("junk"))

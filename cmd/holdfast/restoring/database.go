@@ -82,6 +82,10 @@ func (src DatabaseSource) RestoreDatabase(ctx context.Context, a *cli.App, f Dat
 		a.Warn("the record of that second arrived %v late. An outage explains that, but so does a forgery; if the machine was not safe by %s, choose an earlier second",
 			c.Late.Round(time.Second), typed.FormatTime(c.Second.Add(c.Late)))
 	}
+	if c.Snapshot.CarriedAfter(c.Second) {
+		a.Warn("that base was stored again at %s, and only device %s vouches for its content; if that device was not safe then, choose another second",
+			typed.FormatTime(c.Snapshot.Link.Time), c.Snapshot.Device)
+	}
 	if src.Fetch != nil {
 		if err := src.Fetch(ctx, c.Snapshot); err != nil {
 			return err
