@@ -35,6 +35,9 @@ type databaseSpan struct {
 
 // TellDatabases is Tell for an open vault.
 func TellDatabases(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) []messages.NextStep {
+	if !s.Catalog.HasBuckets() { // which spares opening every snapshot
+		return nil
+	}
 	src := DatabasesAt(s, st)
 	defer src.Close()
 	return src.Tell(ctx, a)
