@@ -68,6 +68,9 @@ func previewAlone(_ context.Context, o *order) (report, error) {
 	for _, pattern := range pathsIn(o.get("exclude")) {
 		points = append(points, say("exclude_added", "pattern", pattern))
 	}
+	if len(p.Servers) > 0 {
+		points = append(points, say("alone_dump"))
+	}
 	points = append(points, say("alone_space"))
 	if v := p.NewVault; v != nil && v.LongPast.On() {
 		points = append(points, say("alone_past", "months", v.LongPast.Monthly, "years", v.LongPast.Yearly), say("past_cost"))

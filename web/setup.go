@@ -280,13 +280,23 @@ func (s *Server) chooseOperators(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
+// OffersLogs reports whether the review can ask to keep every second of a database. That needs a schedule.
+func (z wizardState) OffersLogs() bool {
+	isPossible := func(s messages.DatabaseServer) bool { return s.Log != nil && s.Log.Refusal == "" }
+	return z.Answers.Hour != "" && slices.ContainsFunc(z.Plan.Servers, isPossible)
+}
+
 // runSetup makes what the review has shown. After a failure it can be repeated.
 func (s *Server) runSetup(w http.ResponseWriter, r *http.Request) {
 	step, tag := stepReview, s.voiceFor(r).Tag
 	if r.PostFormValue("again") != "" {
 		step = stepRun
 	}
+	keepsLogs := field(r, "continuous") != ""
 	s.inStep(w, r, step, say("setup_working"), func(_ context.Context, t *task, z *wizardState) (concern, error) {
+		if step == stepReview {
+			z.Answers.Logs = keepsLogs
+		}
 		z.Step, z.End = stepRun, nil
 		s.wizard.set(*z)
 		heard, err := s.converse(t, "", z.Answers.args("--config="+s.cfg.JobsFile, "--language="+tag)...)

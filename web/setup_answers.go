@@ -20,6 +20,7 @@ type answers struct {
 	Threshold string
 	Operators []string // keys
 	Few       bool
+	Logs      bool // every second of the databases is kept
 	Times     []messages.WaitingTime
 	Hour      string // of the daily backup; empty for no schedule
 
@@ -53,6 +54,9 @@ func (a answers) args(more ...string) []string {
 	}
 	if a.Few {
 		args = append(args, "--allow-few-operators")
+	}
+	if a.Logs {
+		args = append(args, "--continuous")
 	}
 	for _, t := range a.Times {
 		flag(t.Flag, t.Value)

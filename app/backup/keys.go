@@ -31,11 +31,14 @@ func KeyPlaces(h local.Home) (places []string) {
 	return places
 }
 
+// LogKeysFolder is the folder of a home with the keys to the buckets of its databases' logs.
+const LogKeysFolder = "log-keys"
+
 // keyNames returns the entries of a home that hold secret keys.
 func keyNames() []string {
 	return []string{
 		keptkit.Dir(local.Home{}), filepath.Dir(guardian.StoreIn("").KeyPath()), seats.HomeDir(""),
-		"operator.key", "vaults", "joining", "offsite", "invitations", pass.Folder,
+		"operator.key", "vaults", "joining", "offsite", "invitations", pass.Folder, LogKeysFolder,
 	}
 }
 

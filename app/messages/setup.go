@@ -48,6 +48,17 @@ type DatabaseServer struct {
 	Product string   `json:"product"` // PostgreSQL or MySQL
 	Folder  string   `json:"folder"`  // the server's data folder
 	Command []string `json:"command"` // empty if setup knows none
+
+	Log *LogOffer `json:"log,omitempty"` // with --dry-run or --continuous: what it takes to keep every second
+}
+
+type LogOffer struct {
+	Server  string   `json:"server"`                 // PostgreSQL, MySQL or MariaDB
+	Bytes   int64    `json:"bytes"`                  // that the log and its bases will take, with redundancy; an estimate
+	KeepMiB int64    `json:"wal_keep_mib,omitempty"` // to which setup raises wal_keep_size
+	Gateway bool     `json:"installs_gateway"`       // setup installs the S3 gateway on loopback
+	Notes   []string `json:"notes,omitempty"`        // such as the unlogged tables, in words
+	Refusal string   `json:"refusal,omitempty"`      // why the log cannot be kept, and what would change that
 }
 
 type OldMachine struct {
@@ -119,7 +130,7 @@ type SetupEnd struct {
 func (SetupEnd) MessageType() string { return "setup" }
 
 type Todo struct {
-	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, revoke, old_node, start_node, renew, not_resumed, sudden_loss, no_job, review, new_key, dump, links, notify, test_notify, run_job, run_drill, start_scheduler, repair_at_login, or fix_ and a step
+	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, revoke, old_node, start_node, renew, not_resumed, sudden_loss, no_job, review, new_key, dump, continuous, log_ping, links, notify, test_notify, run_job, run_drill, start_scheduler, repair_at_login, or fix_ and a step
 	Message string   `json:"message"`
 	Items   []string `json:"items"` // files, or a command
 }

@@ -18,7 +18,10 @@ func (p *Plan) Survey(ctx context.Context) {
 	var markers servers.Markers
 	links := NewLinkSearch(p.Draft.Jobs)
 	p.Sources.walk(ctx, p.Sources.Paths, archiver.Options{Seen: markers.Watch(), LinkOutside: links.add})
-	p.Servers = markers.WithRecipe()
+	p.Servers = nil
+	for _, server := range markers.WithRecipe() {
+		p.Servers = append(p.Servers, server.Reached(ctx))
+	}
 	excluded, _ := snapshot.Excluding(p.Exclude, nil) // they have been checked
 	p.Links = slices.DeleteFunc(links.Found, func(l Link) bool { return excluded.Excludes(snapshot.PathIn(l.Path)) })
 }

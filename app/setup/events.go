@@ -74,6 +74,15 @@ type DumpFailed struct {
 	Err    error
 }
 
+// ServerPrepared says that a server keeps its log as its Facts have planned.
+type ServerPrepared struct{ Log *Log }
+
+// GatewayInstalled says that this machine now runs the vault's gateway.
+type GatewayInstalled struct {
+	Address  string
+	TookOver bool // from a lost machine
+}
+
 // SmallChunksUnused says that some jobs have a database, and could use small chunks.
 type SmallChunksUnused struct{ Jobs []string }
 
@@ -92,4 +101,6 @@ func (JobAdded) event()          {}
 func (DumpPresent) event()       {}
 func (DumpAdded) event()         {}
 func (DumpFailed) event()        {}
+func (ServerPrepared) event()    {}
+func (GatewayInstalled) event()  {}
 func (SmallChunksUnused) event() {}

@@ -57,6 +57,7 @@ type Plan struct {
 	JobNames []string         // of the jobs that back up the paths
 	Unlisted Sources          // what no job backs up yet
 	Servers  []servers.Server // that run in the paths
+	Logs     []*Log           // of those servers
 	Links    []Link           // in the paths, to folders that no job backs up
 	HasSQL   bool             // the paths have an SQLite file or a dump; only looked for if small chunks are to be offered
 

@@ -146,9 +146,13 @@ func (p *Plan) changeFor(j jobs.Job) (change Change, reschedules bool) {
 }
 
 // HasBackedUp reports whether a job has succeeded in this vault and not failed since, so that setup need not run it.
-func (p *Plan) HasBackedUp(job string, state jobs.State) bool {
+func (p *Plan) HasBackedUp(j jobs.Job, state jobs.State) bool {
 	hasSucceeded := !state.Succeeded.IsZero() && state.Error == "" && state.Vault == p.ID.String()
 	hadVault := p.Start == StartExisting && !p.Carried
-	isResumedNow := slices.Contains(p.Resumed, job)
+	isResumedNow := slices.Contains(p.Resumed, j.Name)
+	hasBase := state.Log != nil && !state.Log.Since.IsZero()
+	if j.HasLog() && !hasBase {
+		return false
+	}
 	return hasSucceeded && hadVault && !isResumedNow
 }

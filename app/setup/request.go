@@ -49,6 +49,11 @@ type Request struct {
 	Tell        notify.Config
 	NoNotify    bool
 
+	// Every second of the databases.
+	Continuous bool
+	LogKeyFile string // from another machine's gateway; it implies Continuous
+	LogPing    string // the URL of a monitor
+
 	// A lost machine's settings. Of these, --yes accepts only the rules of an Heir.
 	ReviewedFile string
 	TakeOver     bool     // the old machine is gone for good

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"holdfast/app/backup/servers"
+	"holdfast/gateway"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
 	"holdfast/ledger"
@@ -28,11 +29,24 @@ type Commands interface {
 	TryDump(ctx context.Context, server servers.Server) (servers.Server, error)
 }
 
+// LogCommands is the further work that a database's log needs.
+type LogCommands interface {
+	// AsTimer runs try with the variables that a timer has.
+	AsTimer(try func() error) error
+	// Gateway returns the configuration for tasks about the vault's buckets.
+	Gateway() (gateway.Config, error)
+	// HasGatewayService reports whether the vault's S3 gateway is installed on this machine.
+	HasGatewayService(ctx context.Context) bool
+	// InstallGateway installs that service, and waits until it is ready.
+	InstallGateway(ctx context.Context, listen string) error
+}
+
 // Run applies a plan, under Lock. Each step does only what is missing, and keeps the plan up to date.
 // A failure that does not stop the other steps is an event, and no error.
 type Run struct {
 	*Plan
 	Commands Commands
+	ForLogs  LogCommands
 	Show     func(Event)
 	Watched  bool // a person reads what is shown
 }

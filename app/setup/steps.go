@@ -58,8 +58,10 @@ const (
 	HandOnLost                       // see Successor.HandOn
 	TestRoutes                       // see Run.Notify
 	WriteJobs                        // see Run.Jobs
+	StartLogs                        // see Run.StartLogs
 	ScheduleJobs                     // before the first backup, which may be cut off
 	BackUp                           // each job that has not done so
+	ReportLogs                       // which seconds of each database can be restored
 	FinishMove                       // today's files go before the history
 	NameLosses                       // of the first backups, against the lost machine's last
 	SucceedOld                       // hand on what was kept for the vault that was given up

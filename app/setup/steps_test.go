@@ -27,7 +27,7 @@ func (r *recorder) Take(_ context.Context, step JobStep) error {
 }
 
 func TestOrderOfJobSteps(t *testing.T) {
-	first := []JobStep{RereadJobs, ResumeLost, HandOnLost, TestRoutes, WriteJobs, ScheduleJobs, BackUp}
+	first := []JobStep{RereadJobs, ResumeLost, HandOnLost, TestRoutes, WriteJobs, StartLogs, ScheduleJobs, BackUp, ReportLogs}
 	then := func(steps ...JobStep) []JobStep { return slices.Concat(first, steps) }
 	for name, c := range map[string]struct {
 		recorder

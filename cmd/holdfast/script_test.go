@@ -84,6 +84,9 @@ func scriptsIn(t *testing.T, dir string) testscript.Params {
 				found, err := filepath.Glob(pattern)
 				return len(found) > 0, err
 			}
+			if name == "root" {
+				return os.Geteuid() == 0, nil
+			}
 			if name != "all" {
 				return false, fmt.Errorf("unknown condition %q", name)
 			}

@@ -22,6 +22,8 @@ type Dump struct {
 	Program string   // without its folder: pg_dumpall, mariadb-dump or mysqldump
 	User    string   // as whom it runs, by runuser; empty for the job's own user
 	Server  []string // the flags that reach the server, which its client takes too
+
+	Container jobs.Container // in which it runs; zero if there is none
 }
 
 var (
@@ -36,6 +38,9 @@ func DumpOf(command []string) (d Dump, generated bool) {
 	switchesUser := len(command) > runuserWords && isProgram(command[0], "runuser") && command[1] == "-u"
 	if switchesUser && plainWord().MatchString(command[2]) && command[3] == "--" {
 		d.User, command = command[2], command[runuserWords:]
+	}
+	if container, rest, found := jobs.ContainerOf(command); found && !switchesUser {
+		d.Container, command = container, rest
 	}
 	var server *regexp.Regexp
 	var others []string

@@ -13,7 +13,8 @@ import (
 // SPEC: A dump counts unless its command or its environment names another server.
 func (s Server) In(all []jobs.Job) (name string, found bool) {
 	for _, j := range all {
-		if (search{server: s, dir: j.Dir()}).inCommand(j.Values("command")) {
+		command := j.Values("command")
+		if !s.isAcrossContainers(command) && (search{server: s, dir: j.Dir()}).inCommand(command) {
 			return j.Name, true
 		}
 	}

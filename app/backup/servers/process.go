@@ -81,7 +81,7 @@ func isPortOfServer(port string) bool {
 	})
 }
 
-// socketOf returns the Unix socket of a MySQL server, if this process sees the same one under that path.
+// socketOf returns the Unix socket of a MySQL server, by the path that the server has for it.
 func socketOf(process string) string {
 	open := openBy(process)
 	table, _ := os.ReadFile(process + "/net/unix")
@@ -92,7 +92,7 @@ func socketOf(process string) string {
 			continue
 		}
 		socket := strings.Join(row[path:], " ")
-		if filepath.IsAbs(socket) && !strings.Contains(filepath.Base(socket), "mysqlx") && sameFile(socket, process+"/root"+socket) {
+		if filepath.IsAbs(socket) && !strings.Contains(filepath.Base(socket), "mysqlx") {
 			return socket
 		}
 	}

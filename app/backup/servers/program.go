@@ -86,9 +86,9 @@ func (m maker) hasMade(ctx context.Context, program string) bool {
 	return err == nil && bytes.Contains(said, []byte(mariaDB)) == (m == mariaDB)
 }
 
-// withOwnProgram returns the server with a command that its maker's program runs, or else with an Obstacle.
-func (s Server) withOwnProgram(ctx context.Context) Server {
-	if s.maker == "" || s.Obstacle != nil {
+// WithOwnProgram returns the server with a command that its maker's program runs, or else with an Obstacle.
+func (s Server) WithOwnProgram(ctx context.Context) Server {
+	if s.maker == "" || s.Obstacle != nil || s.Container != "" {
 		return s
 	}
 	program, err := s.maker.ownProgram(ctx)

@@ -48,8 +48,8 @@ func WithoutJob(all []jobs.Job, known []Server) (found []Server) {
 	return found
 }
 
-// serverOf returns the server whose main process has that folder in /proc. The data folder of another user's server, or
-// of one in a container, stays unknown.
+// serverOf returns the server whose main process has that folder in /proc. The data folder of another user's server stays
+// unknown.
 func serverOf(process string) (Server, bool) {
 	program, parent := programOf(process)
 	for _, p := range products() {
@@ -59,7 +59,8 @@ func serverOf(process string) (Server, bool) {
 		if above, _ := programOf(parent); above == program {
 			break
 		}
-		if dir, _ := os.Readlink(process + "/cwd"); p.in != nil && sameFile(dir, process+"/cwd") {
+		own, _ := os.Readlink(process + "/cwd")
+		if dir, isSeen := pathHere(process, own); p.in != nil && isSeen {
 			if found := p.in(dir); len(found) > 0 {
 				return found[0], true
 			}

@@ -117,7 +117,7 @@ func (s search) inCommand(words []string) bool {
 			return !s.server.isElsewhere(addressOf(s.server.Product, program, s.dir, args, s.variable))
 		case onlyMentions(program), s.leavesMachine(program, rest):
 			return false
-		case slices.Contains([]string{"sudo", "doas", "docker", "docker-compose", "podman"}, program):
+		case program == "sudo", program == "doas", isEngine(program):
 			s.isApart = true
 		}
 	}

@@ -90,6 +90,8 @@ func dumpOf(d source, machines []settings.Machine) (_ settings.Dump, generated b
 func loadCommand(d settings.Dump, file string) string {
 	var as []string
 	switch {
+	case d.Container.Name != "":
+		as = d.Container.Words()
 	case d.User != "" && os.Geteuid() == 0:
 		as = []string{"runuser", "-u", d.User, "--"}
 	case d.User != "":

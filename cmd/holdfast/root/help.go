@@ -87,7 +87,7 @@ func helpLines(c *cobra.Command, usage string, width int) []string {
 // usualFlags are the few flags that most people need, for the commands that have many. The first matters most.
 func usualFlags() map[string][]string {
 	return map[string][]string{
-		"holdfast setup":   {"store", "schedule", "exclude", "mail", "phrase-file", "yes"},
+		"holdfast setup":   {"store", "schedule", "exclude", "mail", "continuous", "phrase-file", "yes"},
 		"holdfast backup":  {"exclude", "tag", "stdin-name", "dry-run"},
 		"holdfast restore": {"target", "include", "at", "verify", "dry-run"},
 		"holdfast recover": {"phrase-file", "target", "store", "offsite", "key-file", "guardian"},

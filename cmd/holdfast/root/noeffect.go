@@ -118,6 +118,7 @@ func noEffectRules() map[string][]cli.NoEffect {
 		"serve s3":           exceptInUnits(s3Gateway, "no-first-key"),
 		"setup": {
 			{Flags: "no-room-check", Without: "from-offsite move", Why: "it is only for --from-offsite and --move"},
+			{Flags: "log-ping", With: "yes", Without: "continuous log-key-file", Why: "it is only for --continuous"},
 			{Flags: "user wait-for-network", With: "no-schedule", Why: "--no-schedule installs no timer"},
 			// These are saved beside any route, and they complete the routes of a lost machine.
 			{Flags: mailServer, With: "yes no-notify", Without: "mail webhook exec resume", Why: "it is only for --mail"},

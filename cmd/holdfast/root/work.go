@@ -6,6 +6,7 @@ import (
 	"holdfast/cmd/holdfast/jobcmd"
 	"holdfast/cmd/holdfast/offsitecmd"
 	"holdfast/cmd/holdfast/releasecmd"
+	"holdfast/cmd/holdfast/servecmd"
 	"holdfast/cmd/holdfast/setupcmd"
 	"holdfast/cmd/holdfast/storecmd"
 	"holdfast/cmd/holdfast/vaultcmd"
@@ -29,7 +30,7 @@ func jobWork() jobcmd.Work {
 func setupWork() setupcmd.Work {
 	return setupcmd.Work{
 		RunJob: jobWork().Run, ChangeJob: jobWork().Change, InstallJobs: jobcmd.InstallJobs, HasTimer: jobcmd.HasTimer,
-		EnsureDrill: watchcmd.EnsureDrill, AddCopy: offsitecmd.Add,
+		EnsureDrill: watchcmd.EnsureDrill, AddCopy: offsitecmd.Add, InstallGateway: servecmd.InstallGateway,
 		NoteKit: vaultcmd.NoteKit, Inherit: vaultcmd.Inherit, Revoke: vaultcmd.Revoke,
 	}
 }

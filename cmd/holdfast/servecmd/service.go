@@ -56,6 +56,15 @@ type installation struct {
 	given    doorFlags
 	doors    []door
 	kept     []string // names of the flags that the service gets
+
+	makesNoKey bool
+}
+
+// define adds the flags that the service gets.
+func (in *installation) define(c *cobra.Command) {
+	in.process.lasting(c)
+	in.given.flags(c)
+	c.Flags().VisitAll(func(f *pflag.Flag) { in.kept = append(in.kept, f.Name) })
 }
 
 func serviceInstall(a *cli.App, p protocol) *cobra.Command {
@@ -69,9 +78,7 @@ func serviceInstall(a *cli.App, p protocol) *cobra.Command {
 		Example: "  " + p.command("install") + "\n  " + p.command("install") + " " + p.example,
 		RunE:    func(c *cobra.Command, _ []string) error { return gateways.Explain(in.run(c.Context(), a, c.Flags())) },
 	}
-	in.process.lasting(c)
-	in.given.flags(c)
-	c.Flags().VisitAll(func(f *pflag.Flag) { in.kept = append(in.kept, f.Name) })
+	in.define(c)
 	in.AddForService(c.Flags(), unattended.Schedulers)
 	return c
 }
@@ -179,6 +186,9 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 	a.Say("%s", m.Log)
 	if !readOnly {
 		in.process.adviseRoute(a)
+	}
+	if in.makesNoKey {
+		return nil
 	}
 	for _, d := range doors {
 		if _, err := protocolOf(d.Name).makeFirst(ctx, a, c, urls[d.Name]); err != nil {

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/notify"
+	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
 	"holdfast/ledger"
 	"holdfast/p2p/poll"
@@ -24,10 +25,10 @@ import (
 // This file holds what a setup.Run needs of the command: the work of other commands, and the words for its events.
 
 func (s *session) applying() setup.Run {
-	return setup.Run{Plan: s.plan, Commands: commands{s, s.plan}, Show: narrator{s, s.plan}.show, Watched: s.ShowsStatus()}
+	return setup.Run{Plan: s.plan, Commands: commands{s, s.plan}, ForLogs: commands{s, s.plan}, Show: narrator{s, s.plan}.show, Watched: s.ShowsStatus()}
 }
 
-// commands implements setup.Commands.
+// commands implements setup.Commands and setup.LogCommands.
 type commands struct {
 	session *session
 	plan    *setup.Plan // the session's
@@ -116,6 +117,12 @@ func (s narrator) show(event setup.Event) {
 		s.session.say("The dump leaves out %s.", e.Server.Lacks())
 	case setup.DumpFailed:
 		s.dumpFailed(e.Server, e.Err)
+	case setup.ServerPrepared:
+		if kept := e.Log.Facts.KeepMiB; kept > 0 {
+			s.session.step(logStep, stateDone, "PostgreSQL's wal_keep_size is now %dMB.", kept)
+		}
+	case setup.GatewayInstalled:
+		s.session.step("gateway", stateDone, "The vault's gateway runs as a service at %s.%s", e.Address, prose.Mark(e.TookOver, " It has taken over the lost machine's buckets."))
 	case setup.SmallChunksUnused:
 		s.offerSmallChunks(e.Jobs)
 	}

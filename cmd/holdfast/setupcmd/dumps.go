@@ -3,7 +3,6 @@ package setupcmd
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"holdfast/app/backup/servers"
 	"holdfast/internal/system/shell"
@@ -17,7 +16,7 @@ func (s *installer) settleDumps(ctx context.Context) (err error) {
 		}
 		s.session.say("\n%s is running in %s. A copy of its files may not start, so it needs a job that stores a dump.", server.Product, server.Dir)
 		if server.Command != nil {
-			s.session.line("  %s", strings.Join(server.Command, " "))
+			s.session.line("  %s", server.Shown())
 		}
 		wanted := !s.plan.NoDumps
 		if s.session.asks(wanted && !s.plan.OnStore()) {
@@ -39,7 +38,7 @@ func (s *installer) nameOtherServers() {
 			place = "in " + server.Dir
 		}
 		verdict := server.Product + " is running " + place + ", and is NOT backed up: no job stores a dump of it."
-		if server.Command == nil {
+		if !server.MayBeReached() {
 			s.session.todo("dump", verdict+` To add one, see "Back up a database" in the manual.`)
 		} else {
 			s.session.todo("dump", verdict+" To add one, run:", s.session.command("setup", shell.Quote(server.Dir)))

@@ -12,7 +12,7 @@ import (
 
 // stepMessage is printed by setup at the end of each step; for job, schedule and backup once for each job.
 type stepMessage struct {
-	Step    string          `json:"step"`  // store, vault, kit, guardians, node, old_machine, resume, notify, job, dump, schedule, backup or drill
+	Step    string          `json:"step"`  // store, vault, kit, guardians, node, old_machine, resume, notify, job, dump, gateway, log, schedule, backup or drill
 	State   state           `json:"state"` // done, present (nothing was to do), skipped or failed
 	Message string          `json:"message"`
 	Todo    []messages.Todo `json:"todo,omitempty"` // of the step kit: what should not wait for the first backup
@@ -31,7 +31,7 @@ func (s *installer) planMessage() messages.SetupPlan {
 		m.NewJob, m.Schedule = j.Name, j.Schedule
 	}
 	for _, server := range s.plan.Servers {
-		m.Servers = append(m.Servers, messages.DatabaseServer{Product: server.Product, Folder: server.Dir, Command: prose.ListOf(server.Command)})
+		m.Servers = append(m.Servers, messages.DatabaseServer{Product: server.Product, Folder: server.Dir, Command: prose.ListOf(server.Command), Log: s.logJSON(server)})
 	}
 	for _, d := range s.plan.Old {
 		m.OldMachines = append(m.OldMachines, messages.OldMachine{Name: d.Grant.Name, Key: d.Grant.Device.String(), LastUsed: cli.TimeIfSet(d.Last)})

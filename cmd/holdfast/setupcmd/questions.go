@@ -67,7 +67,11 @@ func (s *installer) decide(ctx context.Context) error {
 		return err
 	}
 	s.plan.HasSQL = s.plan.OffersSmallChunks() && s.plan.Sources.HasDatabase(ctx)
+	s.findLogs(ctx)
 	if s.session.JSON {
+		if err := s.assessLogs(ctx); err != nil {
+			return err
+		}
 		s.findOldMachines(ctx)
 		s.session.Emit(s.planMessage())
 	}
@@ -78,7 +82,7 @@ func (s *installer) decide(ctx context.Context) error {
 	if s.plan.Start == setup.StartNew && s.plan.OnStore() {
 		steps = []func(context.Context) error{s.session.showStore, s.session.settleKit, s.settleSchedule, s.settleNotify, s.session.settleTimes}
 	}
-	steps = append(steps, s.settleDumps)
+	steps = append(steps, s.settleDumps, s.settleLogs)
 	if s.lost.mayResume() { // the lost machine's settings may answer these
 		steps, s.lost.deferred = steps[:1], steps[1:]
 	}

@@ -63,7 +63,8 @@ func (w Work) Command(a *cli.App) *cobra.Command {
 		Use: "setup PATH...", Short: "set up backups of some folders, from the vault to the first snapshot",
 		Args: func(c *cobra.Command, paths []string) error {
 			h, homeless := cli.Home()
-			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller", moveFlag, thisnode.SavedKeysFlag}, c.Flags().Changed)
+			continuesJobs := slices.ContainsFunc([]string{"start-over", "phrase-file", "from-offsite", "resume", "decline", "accept-smaller",
+				moveFlag, thisnode.SavedKeysFlag, continuousFlag, logKeyFlag}, c.Flags().Changed)
 			if continuesJobs || homeless == nil && resume.Any(h) { // the jobs name the paths
 				return nil
 			}
@@ -82,8 +83,10 @@ func (w Work) Command(a *cli.App) *cobra.Command {
 			"access keys, and asks about each. --yes accepts only the old rules for PATH. It writes a file that you review,\n" +
 			"and then pass with --resume. If the lost machine ran a node, setup first asks for its saved keys, and\n" +
 			"rebuilds it.\n\n" +
+			"--continuous also needs no PATH if a job backs up the database.\n\n" +
 			"Exit code 8 means that the backup is saved, but another step has failed.",
-		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n  holdfast setup /srv/shop --phrase-file kit.txt",
+		Example: "  holdfast setup ~/shop --store /mnt/a --store /mnt/b\n  holdfast setup /srv/shop\n  holdfast setup /srv/shop --yes --mail anna@example.org\n" +
+			"  holdfast setup /var/lib/postgresql --continuous\n  holdfast setup /srv/shop --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, paths []string) error {
 			shared := &session{App: a, work: w, flags: f, set: c.Flags(), plan: &setup.Plan{Request: request}}
 			s := &installer{session: shared, plan: shared.plan, lost: &resumer{session: shared, plan: shared.plan}}
@@ -123,6 +126,7 @@ func (f *flags) define(fl *pflag.FlagSet, r *setup.Request) {
 	defineResume(fl, r)
 	fl.Lookup("as-of").Usage = "offer the lost machine's settings of this `time`, such as 3d; with --" + fromOffsiteFlag + ", leave out all later uploads"
 	fl.BoolVar(&r.NoDumps, "no-dumps", false, "add no job for a PostgreSQL or MySQL that runs in the folders")
+	defineLogs(fl, r)
 	fl.BoolVar(&r.SmallChunks, setup.SmallChunksKey, false, "have the jobs send only what has changed in databases; in a store of your own they do so anyway")
 	r.Schedule = defaultSchedule
 	fl.Var((*scheduleFlag)(&r.Schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
@@ -167,6 +171,7 @@ type installer struct {
 	plan      *setup.Plan // the session's
 	lost      *resumer
 	copyLacks error // see mover.errUnfinished
+	logSite   setup.LogSite
 }
 
 func (s *session) folders() thisstore.Folders { return s.plan.Store }
@@ -184,7 +189,7 @@ func (s *session) lock(ctx context.Context) (unlock func(), err error) {
 
 func (s *installer) run(ctx context.Context, paths []string) error {
 	s.plan.Recalls = true
-	if err := cmp.Or(s.lost.readResumeFlags(), s.session.checkSavedKeys(), s.session.checkConfigFolder()); err != nil {
+	if err := cmp.Or(s.lost.readResumeFlags(), s.session.checkSavedKeys(), s.session.checkConfigFolder(), s.session.checkLogFlags()); err != nil {
 		return err
 	}
 	if done, err := s.startFromCopy(ctx, paths); done || err != nil {

@@ -44,11 +44,14 @@ func (t *stepper) Take(ctx context.Context, step setup.JobStep) (err error) {
 		if err := s.applying().Jobs(ctx); err != nil {
 			return s.refused(err)
 		}
-		t.jobs, err = s.plan.OwnJobs()
+	case setup.StartLogs:
+		t.jobs, err = i.startLogs(ctx)
 	case setup.ScheduleJobs:
 		t.timed = i.scheduleStep(ctx, jobs.OpenBook(s.plan.Home.Dir), t.jobs)
 	case setup.BackUp:
 		err = i.backupStep(ctx, jobs.OpenBook(s.plan.Home.Dir), t.jobs)
+	case setup.ReportLogs:
+		i.reportLogs(ctx)
 	case setup.FinishMove:
 		err = i.finishMove(ctx, len(t.jobs) > 0)
 	case setup.NameLosses:

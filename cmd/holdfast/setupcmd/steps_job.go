@@ -57,7 +57,7 @@ func (s *installer) backupStep(ctx context.Context, book jobs.Book, all []jobs.J
 	s.session.saved = true
 	for _, j := range all {
 		state, _ := book.State(j.Name, s.session.Clock())
-		if s.plan.HasBackedUp(j.Name, state) {
+		if s.plan.HasBackedUp(j, state) {
 			s.session.step("backup", statePresent, "Job %s has made its first backup.", j.Name)
 			continue
 		}

@@ -24,6 +24,8 @@ type Work struct {
 	EnsureDrill func(ctx context.Context, a *cli.App, config string, with unattended.Flags) (added bool, _ error)
 	AddCopy     func(context.Context, *cli.App, fromcopy.AddOptions) error
 
+	InstallGateway func(ctx context.Context, a *cli.App, listen, config string, with unattended.Flags) error
+
 	NoteKit func(context.Context, *cli.App, local.Home, local.Kit, ledger.Charter)
 	Inherit func(ctx context.Context, a *cli.App, h local.Home, network string, owner ident.PrivateKey)
 	Revoke  func(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, device string, yes bool) error
