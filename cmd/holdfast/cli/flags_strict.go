@@ -29,6 +29,7 @@ var neverEmpty = []string{
 	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "webhook-secret-file", "mail", "page", "language", "fingerprint",
 	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused", "accept", "decline", "offer",
+	"database", "log-key-file", "log-ping",
 	"allow", "id", "secret-file", "keys", "cache-size", "tls-cert", "tls-key", "domain", "external-url", "endpoint", "access-log", "older-than",
 	"object-size", "ignore-file", "add-exclude", "remove-exclude", "without-dump",
 	"offsite", "offsite-key-file", "from-offsite", "key-file", "as-of", "call-at", "resume", "accept-smaller", "put-back", "use-snapshot",

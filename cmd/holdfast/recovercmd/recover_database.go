@@ -19,7 +19,7 @@ import (
 
 func (f *offlineFlags) databaseFlags(c *cobra.Command) {
 	c.Long += "\n\nIt names the seconds that each database with a log can be restored to. --database restores one\n" +
-		"from any of these sources, as holdfast restore --database does."
+		"from any of these sources, as it does in restore."
 	c.Example += "\n  holdfast recover --phrase-file kit.txt --database postgresql --at '2026-12-10 18:59:58' --target /srv/db"
 	c.Flags().StringVar(&f.restore.Database.Name, "database", "", restoring.DatabaseHelp)
 	c.Flags().StringVar(&f.restore.Database.Host, "host", "", "with --database: the machine whose log is taken, if several have sent it")

@@ -37,7 +37,7 @@ const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb p2p/network.kind p2p/
 	offsite/destination.Cause gateway/ipfs/dag.Scope ledger.Stance ledger.StepKind ledger/member.Order node/identity.KeyKind p2p.State
 	cmd/holdfast/cli.compat node/admission.Purpose node/evict.Action node/nodeconfig.VolumeVerb node/nodeconfig.VolumeState web/overview.Act
 	app/move.Answer cmd/holdfast/offsitecmd.branchFlag app/messages.WarningKind app/messages.LineLimit health.Fate health.Outage health.Safety vault/jobs.Cause
-	placement/margin.Mend internal/remedy.Kind internal/unitkind.Kind store/seats.Cause health/situation.Fault health.Part health.Outlet web.inputKind web.tone web.setupStep internal/dev/powercut.op vault/backuprun.Outcome vault/jobs.Hook app/backup/servers.maker`
+	placement/margin.Mend snapshot/dblog.Product internal/remedy.Kind internal/unitkind.Kind store/seats.Cause health/situation.Fault health.Part health.Outlet web.inputKind web.tone web.setupStep internal/dev/powercut.op vault/backuprun.Outcome vault/jobs.Hook app/backup/servers.maker`
 
 // enumerations returns the program's string constants that have a named type, by its folder and name.
 // Untyped ones whose names begin with State count as the type State.
