@@ -93,3 +93,22 @@ func TestBadInputStartsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestTheReviewAsksToKeepEverySecond(t *testing.T) {
+	m := newMachine(t, nil).standIn(prints(`{"message_type":"setup","name":"shop","complete":true}`))
+	m.wizard.set(wizardState{Step: stepReview, Answers: answers{Paths: []string{"/srv"}, Hour: "03:30"}, Plan: &messages.SetupPlan{
+		Servers: []messages.DatabaseServer{
+			{Log: &messages.LogOffer{Server: "PostgreSQL", Bytes: 24e9, KeepMiB: 1024, Notes: []string{"unlogged: shop.carts"}}},
+			{Log: &messages.LogOffer{Server: "MariaDB", Refusal: "it writes no binary log"}},
+		},
+	}})
+	review := m.serve().until("setup", `name="continuous"`)
+	for _, want := range []string{"Keep every second of", "wal_keep_size", "shop.carts", "it writes no binary log"} {
+		if !strings.Contains(review, want) {
+			t.Errorf("the review lacks %q", want)
+		}
+	}
+	m.ask("POST", m.url+"setup/run", url.Values{"continuous": {"yes"}})
+	m.until("setup", "Your files are backed up")
+	m.ran("setup --yes --config=DIR/holdfast.toml --language=en --continuous --schedule=daily 03:30 -- /srv")
+}
