@@ -31,7 +31,7 @@ func (m Claimed) MessageType() string { return m.Type }
 
 // NextStep is printed by recover after a restore of all hosts, and by restore and recover after that of a database, for each thing to do next, in order.
 type NextStep struct {
-	Kind    string `json:"kind"`              // restore_database, start_database, put_back, load_dump, join, move or setup
+	Kind    string `json:"kind"`              // revoke, restore_database, start_database, put_back, load_dump, join, move, setup, take_over, rewind or restore_bucket
 	Text    string `json:"text"`              // the step in words
 	Command string `json:"command,omitempty"` // for sh; absent if only the owner knows it, and a comment if a newer dump replaces it
 }

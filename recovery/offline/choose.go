@@ -27,6 +27,14 @@ type Choice struct {
 	MaybeDeleted bool
 }
 
+// Narrow makes every later choice one among the snapshots of a filter's hosts, up to its time.
+func (v *Vault) Narrow(f catalog.Filter) { v.wanted = f }
+
+// isWanted is true for a snapshot that cannot be opened, unless its time is known to be later.
+func (v *Vault) isWanted(s Snapshot) bool {
+	return len(catalog.Matching([]catalog.Snapshot{s.Snapshot}, v.wanted)) > 0
+}
+
 // Newest chooses the newest complete snapshot of every host and source.
 func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 	c = v.choose()
@@ -72,7 +80,8 @@ func previousOf(snap catalog.Snapshot, all []catalog.Snapshot) (previous ident.C
 // Kept returns the snapshots and objects that a recovery may take unasked, oldest first.
 func (v *Vault) Kept() []catalog.Snapshot {
 	allDeleted := v.allDeleted()
-	return v.where(func(s Snapshot) bool { return s.isBackup() && s.Released == allDeleted && !s.bodiless() })
+	kept := v.where(func(s Snapshot) bool { return s.isBackup() && s.Released == allDeleted && !s.bodiless() })
+	return catalog.Matching(kept, v.wanted)
 }
 
 func (v *Vault) allDeleted() bool {
@@ -84,10 +93,11 @@ func (s Snapshot) isBackup() bool { return s.counts() && !s.isRecord() }
 
 func (v *Vault) choose() (c Choice) {
 	c.Deleted, c.AllHosts = v.allDeleted(), catalog.HostsOf(v.Kept())
-	counts := func(s Snapshot) bool { return s.isBackup() && s.Released == c.Deleted }
-	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open && !s.IsBucketCommit() && !s.Branch.Defined() }))
+	counts := func(s Snapshot) bool { return s.isBackup() && s.Released == c.Deleted && v.isWanted(s) }
+	readable := v.where(func(s Snapshot) bool { return s.Open && !s.IsBucketCommit() && !s.Branch.Defined() })
+	others := catalog.HostsOf(catalog.Matching(readable, v.wanted))
 	for _, other := range slices.Concat(others.Snapshots(), v.newestElsewhere()) {
-		if s := v.Describe(other); !counts(s) {
+		if s := v.Describe(other); !counts(s) && v.isWanted(s) {
 			c.Passed = append(c.Passed, s)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"holdfast/offsite/branch"
 	"holdfast/recovery/disks"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
 	"holdfast/vault/guardian"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
@@ -50,6 +51,7 @@ type Vault struct {
 	Findings  Findings
 	Fork      branch.Fork // zero for members' disks that agree
 
+	wanted   catalog.Filter // see Narrow
 	cfg      Config
 	charters charters
 	owner    ident.PublicKey

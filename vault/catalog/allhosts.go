@@ -120,6 +120,13 @@ func (h AllHosts) Using(named Snapshot, replaces func(Snapshot) bool) (_ AllHost
 	return h, true
 }
 
+// Replacing is Using for a snapshot that a rule has chosen, and not the user.
+func (h AllHosts) Replacing(snap Snapshot, replaces func(Snapshot) bool) AllHosts {
+	next, _ := h.Using(snap, replaces)
+	next.named = h.named
+	return next
+}
+
 // Without returns h without some of its snapshots. The others keep their folders.
 func (h AllHosts) Without(isLeftOut func(Snapshot) bool) AllHosts {
 	all, folders := h.newest, h.folders

@@ -13,12 +13,13 @@ import (
 
 // Matching returns the snapshots that match a filter's devices, hosts, paths, tags and time, and the closed ones that may.
 func Matching(all []Snapshot, f Filter) []Snapshot {
-	return slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool {
+	matching := slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool {
 		isOfDevice := len(f.Devices) == 0 || slices.ContainsFunc(f.Devices, s.isOfDevice)
 		isOther := s.Open && !f.matches(s)
 		isLater := !f.At.IsZero() && s.When().After(f.At)
 		return !isOfDevice || isOther || isLater
 	})
+	return asOf(matching, f.At)
 }
 
 // isOfDevice takes a device's name, or the beginning of its key.

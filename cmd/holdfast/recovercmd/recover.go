@@ -189,6 +189,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 	got.Standing = st
 	has.OnlySnapshots()
 	f.restore.HasOnlyLogs = has.HasOnlyLogs()
+	has.NamesNoSteps = f.plan.isIncident()
 	vaulttext.PrintClaimed(a, got, has, ledger.Read, "recover")
 	return f.restoreOnline(ctx, s, st)
 }
@@ -198,14 +199,25 @@ func (f recoverFlags) restoreOnline(ctx context.Context, s *vault.Session, st po
 	if f.takesDatabase() {
 		return restoring.DatabaseIn(ctx, f.plan.App, s, st, f.restore.Database)
 	}
-	f.plan.steps = restoring.TellDatabases(ctx, f.plan.App, s, st)
+	databases := restoring.DatabasesAt(s, st)
+	f.plan.steps = databases.Tell(ctx, f.plan.App)
+	f.plan.restoreDatabases(ctx, databases)
+	databases.Close()
 	err := restoring.RestoreIn(ctx, f.plan.App, s, st, catalog.Latest, f.restore)
+	if f.plan.isIncident() && errors.Is(err, catalog.ErrOnlyBuckets) { // their steps are the recovery
+		f.plan.prepared = true
+		err = nil
+	}
 	err = f.plan.finish(ctx, err, func() []settings.Machine {
 		machines, _ := settings.Read(ctx, s.Catalog, time.Time{}) // setup reports that
 		return machines
 	})
 	warnWithoutQuorum(f.plan.App, s.Replica.Charter(), s.Replica.ConfirmedVoters(ctx).Able)
-	f.plan.printNext(f.setupSteps(ctx, s))
+	last := f.setupSteps(ctx, s)
+	if f.plan.isIncident() && f.plan.restored {
+		last = f.incidentSteps(ctx, s, st, last)
+	}
+	f.plan.printNext(last)
 	return err
 }
 

@@ -2,13 +2,13 @@ package recovercmd
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/bucket"
 	"holdfast/bucket/table"
-	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/restoring"
 	"holdfast/internal/remedy"
 	"holdfast/recovery/dbrestore"
@@ -20,10 +20,13 @@ import (
 func (f *offlineFlags) databaseFlags(c *cobra.Command) {
 	c.Long += "\n\nIt names the seconds that each database with a log can be restored to. --database restores one\n" +
 		"from any of these sources, as it does in restore."
-	c.Example += "\n  holdfast recover --phrase-file kit.txt --database postgresql --at '2026-12-10 18:59:58' --target /srv/db"
+	c.Long += "\n\nAfter a break-in, --at restores every source, dump and database as it was at that time. It ends with the\n" +
+		"devices, and the commands that revoke the replaced ones and rewind the buckets, in a safe order."
+	c.Example += "\n  holdfast recover --phrase-file kit.txt --at '2026-12-10 18:59:58' --target /srv/restore" +
+		"\n  holdfast recover --phrase-file kit.txt --database postgresql --at '2026-12-10 18:59:58' --target /srv/db"
 	c.Flags().StringVar(&f.restore.Database.Name, "database", "", restoring.DatabaseHelp)
-	c.Flags().StringVar(&f.restore.Database.Host, "host", "", "with --database: the machine whose log is taken, if several have sent it")
-	c.Flags().Lookup("at").Usage = "take the database of --database, or from disks the buckets, as at this time: '2026-12-10 18:00:05', or 6h or 3d ago"
+	c.Flags().StringVar(&f.restore.Database.Host, "host", "", "restore only this machine's snapshots and databases")
+	c.Flags().Lookup("at").Usage = "restore everything, or the database or bucket that is named, as it was at this time: '2026-12-10 18:00:05', or 6h or 3d ago"
 }
 
 func (f *recoverFlags) takesDatabase() bool { return f.restore.Database.Name != "" }
@@ -32,10 +35,7 @@ func (f *recoverFlags) takesDatabase() bool { return f.restore.Database.Name != 
 func (f *offlineFlags) checkDatabase(c *cobra.Command) error {
 	d := &f.restore.Database
 	if !c.Flags().Changed("database") {
-		if d.Host != "" {
-			return exit.Usagef("--host needs --database")
-		}
-		return nil
+		return f.checkNarrowed()
 	}
 	d.At = f.at
 	f.at = ""
@@ -66,19 +66,28 @@ func (d *deadDisks) restoreDatabase(ctx context.Context, f restoring.DatabaseFla
 	return d.unsearched()
 }
 
-// tellDatabases comes before any file is restored.
-func (d *deadDisks) tellDatabases(ctx context.Context) {
+// tellDatabases comes before any file is restored. A recovery of one time also restores them.
+func (d *deadDisks) tellDatabases(ctx context.Context, f offlineFlags) {
 	src := d.databases()
 	defer src.Close()
 	d.plan.steps = src.Tell(ctx, d.App)
 	d.hasOnlyLogs = len(d.plan.steps) > 0 && !d.mayHaveOtherBuckets(ctx)
+	if !f.dry {
+		d.plan.restoreDatabases(ctx, src)
+	}
 }
 
 // mayHaveOtherBuckets is false if all buckets are known to be logs.
-func (d *deadDisks) mayHaveOtherBuckets(ctx context.Context) (others bool) {
-	t, err := d.Table(ctx, time.Time{})
+func (d *deadDisks) mayHaveOtherBuckets(ctx context.Context) bool {
+	names, err := d.bucketsAt(ctx, time.Time{})
+	return len(names) > 0 || err != nil
+}
+
+// bucketsAt returns the buckets that are no logs.
+func (d *deadDisks) bucketsAt(ctx context.Context, at time.Time) (names []string, _ error) {
+	t, err := d.Table(ctx, at)
 	if err != nil {
-		return true
+		return nil, err
 	}
 	defer t.Close()
 	err = t.View(ctx, func(v table.View) error {
@@ -86,9 +95,9 @@ func (d *deadDisks) mayHaveOtherBuckets(ctx context.Context) (others bool) {
 			if err != nil {
 				return err
 			}
-			others = others || !dbrestore.IsLog(b.Name)
+			names = append(names, b.Name)
 		}
 		return nil
 	})
-	return others || err != nil
+	return slices.DeleteFunc(names, dbrestore.IsLog), err
 }

@@ -34,7 +34,7 @@ func (p *plan) printNext(last []messages.NextStep) {
 	if !p.restored {
 		return
 	}
-	for _, step := range slices.Concat(p.steps, last) {
+	for _, step := range slices.Concat(p.incident.first, p.steps, last, p.incident.last) {
 		restoring.PrintStep(p.App, step)
 	}
 }

@@ -103,8 +103,8 @@ func (f *offlineFlags) checkOnline() error {
 	if len(f.from) > 0 || f.list || f.snapshot+f.copyTo != "" {
 		return exit.Usagef("--from, --snapshot, --list and --copy-to need --offline")
 	}
-	if f.bucket+f.at != "" {
-		return exit.Usagef("--bucket needs --offline, and --at that or --database; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
+	if f.bucket != "" {
+		return exit.Usagef("--bucket needs --offline; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
 	}
 	if f.offsite.Branch != "" {
 		return exit.Usagef("--branch needs --offsite or --offline")
@@ -235,11 +235,12 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 	if !f.list && !f.namesSnapshot() {
 		d.passOverArriving()
 	}
+	d.Narrow(f.restore.Filter(time.Now()))
 	if f.takesDatabase() {
 		return d.restoreDatabase(ctx, f.restore.Database)
 	}
 	if f.bucket == "" && !f.objects {
-		d.tellDatabases(ctx)
+		d.tellDatabases(ctx, f)
 	}
 	if err := d.fetchChosen(ctx, f); err != nil {
 		return err
@@ -268,6 +269,7 @@ func (d *deadDisks) recover(ctx context.Context, f offlineFlags) error {
 		}
 		return d.restoreNewest(ctx, r)
 	})
+	d.planBuckets(ctx)
 	if err == nil && f.snapshot == "" && len(d.unfinished.Earlier) > 0 {
 		d.plan.keepAll() // the old paths stay free for what the earlier vault has, and no next step builds on these files
 		return nil

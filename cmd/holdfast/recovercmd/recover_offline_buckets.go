@@ -37,8 +37,6 @@ func (f *offlineFlags) checkBucket() (err error) {
 		return exit.BadValuef("bucket", "%q is not the name of a bucket; --list shows them", f.bucket)
 	case f.at == "":
 		return nil
-	case f.bucket == "" && !f.list:
-		return exit.Usagef("--at needs --bucket NAME or --database NAME; choose an earlier snapshot from --list with --snapshot")
 	}
 	if f.time, err = typed.ParsePast(f.at, time.Now()); err != nil {
 		return exit.BadValue("at", err)

@@ -55,8 +55,11 @@ func (d *deadDisks) lossesBefore(snap catalog.Snapshot) []catalog.Loss {
 	})
 }
 
-// using applies --use-snapshot.
+// using applies --use-snapshot. A download has done that already, and said what it leaves out.
 func (d *deadDisks) using(ctx context.Context, hosts catalog.AllHosts) (catalog.AllHosts, error) {
+	if d.hosts != nil {
+		return *d.hosts, nil
+	}
 	find := func(id string) (catalog.Snapshot, error) { return d.resolve(id, catalog.Filter{}) }
 	return d.plan.flags.restore.Using(ctx, d.App, d.restoreSource().Source, hosts, find)
 }

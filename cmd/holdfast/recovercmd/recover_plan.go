@@ -32,6 +32,7 @@ type plan struct {
 	dumps              []source            // the newest first
 	machines           []settings.Machine  // also those that were replaced
 	steps              []messages.NextStep // that come before setup
+	incident           incident            // of --at
 	flawed             []restore.Flawed    // what is not put back
 }
 
@@ -96,7 +97,7 @@ func (p *plan) checkRoom(needs []room.Need) error {
 }
 
 // finish follows a restore that has ended with err, and returns the result of the command.
-func (p *plan) finish(ctx context.Context, err error, machines func() []settings.Machine) error {
+func (p *plan) finish(ctx context.Context, err error, machines func() []settings.Machine) (result error) {
 	if errors.Is(err, restoring.ErrAfterLoss) { // no dump is to be loaded and no backup resumed before the owner has chosen
 		if p.hasChosen() {
 			p.Warn("nothing was put back")
@@ -114,6 +115,7 @@ func (p *plan) finish(ctx context.Context, err error, machines func() []settings
 		}
 	}
 	p.findLoads()
+	defer func() { result = cmp.Or(result, p.incident.failed) }()
 	if flawed, is := errors.AsType[*restoring.FlawedError](err); is && flawed.RestIsWhole {
 		p.flawed = flawed.Flawed
 		failed := p.putBack(ctx)

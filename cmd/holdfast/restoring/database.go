@@ -49,6 +49,8 @@ type DatabaseSource struct {
 	// Fetch downloads a base before it is read. It may be nil.
 	Fetch func(context.Context, catalog.Snapshot) error
 	Now   time.Time
+
+	keep func(messages.NextStep) // takes the last step in place of printing it; it may be nil
 }
 
 // DatabasesAt returns the databases of an open vault. The caller closes them.
@@ -108,7 +110,12 @@ func (src DatabaseSource) RestoreDatabase(ctx context.Context, a *cli.App, f Dat
 	for _, warning := range result.Warnings {
 		a.Warn("%s", warning)
 	}
-	PrintStep(a, messages.NextStep{Kind: "start_database", Text: result.Step, Command: result.Command})
+	step := messages.NextStep{Kind: "start_database", Text: result.Step, Command: result.Command}
+	if src.keep != nil {
+		src.keep(step)
+	} else {
+		PrintStep(a, step)
+	}
 	return src.judge(c, at)
 }
 

@@ -12,6 +12,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/snaps"
 	"holdfast/internal/remedy"
 	"holdfast/internal/typed"
 	"holdfast/recovery/dbrestore"
@@ -89,6 +90,24 @@ func (r *Restoring) apartFromLoss(c commandLine) commandLine {
 	return c
 }
 
+// tellSetBack says how far each source of a machine goes back, and what is left out for that.
+func tellSetBack(a *cli.App, all []restore.SetBack) {
+	for _, back := range all {
+		source := fmt.Sprintf("%s of host %s", snaps.SourceText(back.Newest), back.Newest.Info.Host)
+		leftOut := fmt.Sprintf("snapshot %.8s of %s", back.Newest.ID(), typed.FormatTime(back.Newest.When()))
+		switch {
+		case back.IsNamed:
+			a.Say("%s goes back to %s", source, typed.FormatTime(back.To.When()))
+		case back.To.Open:
+			a.WarnAs(messages.WarnNotRestored, "%s goes back to %s; left out, as it was made after the loss: %s. --use-snapshot %.8s takes that",
+				source, typed.FormatTime(back.To.When()), leftOut, back.Newest.ID())
+		default:
+			a.WarnAs(messages.WarnNotRestored, "%s is left out, as all of its snapshots were made after the loss; --use-snapshot %.8s takes its %s",
+				source, back.Newest.ID(), leftOut)
+		}
+	}
+}
+
 func errAfterLoss() error {
 	return exit.WithHint(ErrAfterLoss, exit.Unread, "choose a snapshot with one of the commands above")
 }
@@ -114,6 +133,9 @@ func (f *Flags) Using(ctx context.Context, a *cli.App, src restore.Source, hosts
 		a.WarnAs(messages.WarnNotRestored, "left out: %s, which only a later snapshot has whole; to get it, name that snapshot as %.8s:%s",
 			cli.FileName(added.Path), added.Snapshot.ID(), cli.FileName(added.Path))
 	}
+	chosen, setBack := src.SetBack(ctx, hosts, chosen)
+	tellSetBack(a, setBack)
+	f.tellCertifiedLater(ctx, a, src)
 	if !f.SkipsBases {
 		return chosen, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/access"
+	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/deleting"
 	"holdfast/cmd/holdfast/exit"
 	"holdfast/cmd/holdfast/snaps"
@@ -43,6 +44,39 @@ func (f *Flags) setTime(now time.Time) (err error) {
 		return exit.BadValue("at", err)
 	}
 	return nil
+}
+
+// Narrow is for a recovery, which has its own flags for the time and the host. Either may be empty.
+func (f *Flags) Narrow(at, host string) error {
+	f.at = at
+	if host != "" {
+		f.filter.Hosts = []string{host}
+	}
+	return f.setTime(time.Now())
+}
+
+// Filter returns the hosts and the time that choose the snapshots. The members' clocks may differ from this machine's.
+func (f Flags) Filter(now time.Time) catalog.Filter {
+	_ = f.setTime(now) // it has been read before
+	return f.filter
+}
+
+// tellCertifiedLater names the snapshots whose backups claim to have begun before --at, and were certified after it.
+func (f *Flags) tellCertifiedLater(ctx context.Context, a *cli.App, src restore.Source) {
+	at := f.filter.At
+	if at.IsZero() {
+		return
+	}
+	var later []string
+	for _, snap := range catalog.Matching(src.Snapshots(ctx), catalog.Filter{Hosts: f.filter.Hosts}) {
+		isBackup := snap.Open && snap.Info.Carried == nil && !snap.Info.Partial
+		if isBackup && snap.When().After(at) && !snap.Info.Time.Time().After(at) {
+			later = append(later, fmt.Sprintf("%.8s (%s, certified at %s)", snap.ID(), snaps.SourceText(snap), typed.FormatTime(snap.When())))
+		}
+	}
+	if len(later) > 0 {
+		a.Warn("not taken, as it was certified only after that time, although its backup claims to have begun before: %s; --use-snapshot ID takes one", prose.Some(later))
+	}
 }
 
 // tellCarried says when a snapshot was really made, if it stands for an earlier time that --at has chosen, or lacks files on purpose.

@@ -64,7 +64,9 @@ func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Ri
 		a.Printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
 		a.Printf("%s\n", a.NewestFound(st))
 		a.Printf("%s\n", has.found)
-		printBuckets(a, has.Buckets, rights)
+		if !has.NamesNoSteps {
+			printBuckets(a, has.Buckets, rights)
+		}
 		a.SayOmissions(has.Kinds)
 		progress.SayMissing(a, st)
 	})
@@ -97,6 +99,8 @@ type Content struct {
 	Snapshots int
 	Buckets   []string
 	Kinds     datakind.Report
+
+	NamesNoSteps bool // the command ends with its own for the buckets
 
 	found string // names all kinds, whatever is restored
 }
