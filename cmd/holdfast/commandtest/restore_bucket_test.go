@@ -116,20 +116,33 @@ func (s *bucketShop) harm(how testnet.Harm, nodes ...string) (heal func()) {
 	}
 }
 
-func TestAVaultOfBuckets(t *testing.T) {
+// newBucketShop has nodes that repair after a time. They then also hand the open log on, which makes its end certain.
+func newBucketShop(t *testing.T, repairAfter time.Duration) *bucketShop {
+	t.Helper()
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	s := &bucketShop{files: map[string][]byte{}, Shop: shoptest.NewOn(t, testnet.Config{Node: func(_ string, c *nodeconfig.Config) {
-		c.AuditEvery, c.InventoryEvery, c.RepairAfter = nodeconfig.Duration(2*time.Second), nodeconfig.Duration(2*time.Second), nodeconfig.Duration(2*time.Second)
+		c.AuditEvery = nodeconfig.Duration(2 * time.Second)
+		c.InventoryEvery = c.AuditEvery
+		c.RepairAfter = nodeconfig.Duration(repairAfter)
 	}})}
 	s.write()
 	s.await("a safe vault", func() bool { return s.ends(exit.Done, "status", "--exit-code") })
+	return s
+}
+
+func TestAVaultOfBuckets(t *testing.T) {
+	s := newBucketShop(t, 24*time.Hour)
 	s.isSeen()
 	s.comesBackFromTheWords()
 	s.isBrowsed()
 	s.isStaleWithHalfOfTheNodes()
-	s.isRepaired()
+	s.await("all nodes", func() bool { return s.ends(exit.Done, "check") })
 	s.isUnusableWithoutItsCommit()
+}
+
+func TestAVaultOfBucketsIsRepaired(t *testing.T) {
+	newBucketShop(t, 2*time.Second).isRepaired()
 }
 
 func (s *bucketShop) isSeen() {
