@@ -188,7 +188,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 	}
 	got.Standing = st
 	has.OnlySnapshots()
-	f.restore.HasOnlyLogs = has.HasOnlyLogs()
+	f.restore.HasOnlyLogs = has.HasOnlyLogs() || f.plan.isIncident()
 	has.NamesNoSteps = f.plan.isIncident()
 	vaulttext.PrintClaimed(a, got, has, ledger.Read, "recover")
 	return f.restoreOnline(ctx, s, st)

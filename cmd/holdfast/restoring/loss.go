@@ -102,8 +102,8 @@ func tellSetBack(a *cli.App, all []restore.SetBack) {
 			a.WarnAs(messages.WarnNotRestored, "%s goes back to %s; left out, as it was made after the loss: %s. --use-snapshot %.8s takes that",
 				source, typed.FormatTime(back.To.When()), leftOut, back.Newest.ID())
 		default:
-			a.WarnAs(messages.WarnNotRestored, "%s is left out, as all of its snapshots were made after the loss; --use-snapshot %.8s takes its %s",
-				source, back.Newest.ID(), leftOut)
+			a.WarnAs(messages.WarnNotRestored, "%s is left out, as it was first stored after the loss; its newest is %s. --use-snapshot %.8s takes that",
+				source, leftOut, back.Newest.ID())
 		}
 	}
 }
