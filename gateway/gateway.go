@@ -238,6 +238,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 		g.work.Go("upkeep", func(ctx context.Context) error { return g.keep(ctx, s) })
 		g.work.Go("unheld", func(ctx context.Context) error { return g.watchUnheld(ctx, s) })
 		g.work.Go("losses", func(ctx context.Context) error { return g.watchLosses(ctx, s) })
+		g.work.Go("device quota", func(ctx context.Context) error { return g.watchDeviceQuota(ctx, s) })
 		g.work.Go("collect", func(ctx context.Context) error { return g.collect(ctx, s) })
 	}
 	return nil

@@ -13,7 +13,7 @@ func (f Facts) Concerns() []concern.Concern {
 	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofMargin(), f.ofUnchecked(), f.reportedWithRelief(), f.ofDrills(), f.ofJobs(), f.ofKeepRules(),
 		f.ofSources(), f.ofEnds(), f.ofDisks(), f.ofRoom(), f.ofServers(), f.ofLostMachines(), f.ofBehind())
 	if f.hasData() {
-		all = slices.Concat(all, f.ofBuckets(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.ofReplacements(), f.notes())
+		all = slices.Concat(all, f.ofBuckets(), f.ofGateways(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.ofReplacements(), f.notes())
 	}
 	all = f.withoutIdleChanges(all)
 	concern.Sort(all)

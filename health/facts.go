@@ -15,6 +15,7 @@ import (
 	"holdfast/recovery/resume"
 	"holdfast/snapshot/loss"
 	"holdfast/store/seats"
+	"holdfast/vault/buckets/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
 	"holdfast/vault/deletion/longpast"
@@ -62,8 +63,9 @@ type Facts struct {
 	KitHere    bool
 	Unsaved    []string // files that backups leave out for the words, although they have other text
 	Entrances  keptkit.Entrances
-	NotOnPaper []string        // the disks and copies that the kit lacks
-	Copies     []holdings.Copy // off-site, the best first
+	NotOnPaper []string                 // the disks and copies that the kit lacks
+	Gateways   []bucketview.DeviceSpace // only Gather finds them
+	Copies     []holdings.Copy          // off-site, the best first
 	LongPast   longpast.Cover
 
 	Disks      []seats.Gauge // of this machine's store

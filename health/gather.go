@@ -27,6 +27,7 @@ import (
 func Gather(ctx context.Context, s *vault.Session, standing poll.Standing) Facts {
 	f := GatherEvents(ctx, s, standing)
 	f.GatherData(ctx, s)
+	f.gatherGateways(ctx, s)
 	return f
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/health/lossalarm"
 	"holdfast/internal/concern"
+	"holdfast/vault/buckets/bucketview"
 )
 
 // Outlet is a way in which concerns reach a person. The terminal, JSON, the metrics and the library have every
@@ -45,7 +46,7 @@ func omissions() []omission {
 		{Route, "the vault's rules have agreed to it", []concern.Kind{ExpiryOpen}},
 		{Route, "the backup that finds it fails, and is a sudden loss", []concern.Kind{SourceEmpty}},
 		{Route, "the command that has caused it has said so", []concern.Kind{KitHere, KitWithText, KitLacksPlace, OneMachine, GrowthWaits, SeatMoving, SeatSpare, OldVault, MoveUnfinished, MovedOut, NotResumed, NotScheduled, ReplacementsSpent}},
-		{Route, "the owner may have chosen it", []concern.Kind{LongPastOff}},
+		{Route, "the owner may have chosen it", []concern.Kind{LongPastOff, bucketview.GatewayUnlimited}},
 		{Route, "an interrupted backup can cause it", []concern.Kind{SignedTwice}},
 		{Route, "a sound vault can have it for months", []concern.Kind{KeysUnconfirmed, GuardiansUntold, NarrowSpread, ZoneNeeded, KitOutdated, ChangeDue, SoleEntrance}},
 	}

@@ -48,6 +48,7 @@ type CreateOptions struct {
 	Threshold int    // of the guardians; a majority if zero
 	Device    string // what this machine is called
 	Rights    ledger.Rights
+	Quota     int64 // of this machine, as in devices.NewDevice
 	Options   local.Options
 
 	Following charters.Following
@@ -411,6 +412,10 @@ func (n *newVault) publish(ctx context.Context, signed ident.Signed) error {
 		return err
 	}
 	defer s.Close()
+	if err := devices.LimitOwnGrant(ctx, s, n.entropy.OwnerKey(), n.Quota); err != nil {
+		return err
+	}
+	n.profile.Grant = s.Profile.Grant
 	_, err = devices.Enrol(ctx, s, n.entropy.OwnerKey(), n.profile.Grant)
 	return err
 }

@@ -30,6 +30,15 @@ type Rewind struct {
 	IdleKeys       []string `json:"unmatched_keys,omitempty"`  // values of --key that match no change
 	FurtherKeys    []string `json:"further_keys,omitempty"`    // values of --key for what else that key's holder could have done
 	FurtherBuckets []string `json:"further_buckets,omitempty"` // where that key has made changes that this rewind does not look at
+
+	HeldStates []RewindHold `json:"held_states,omitempty"` // that have versions which the rewind removes
+}
+
+// RewindHold is a monthly or yearly state of all buckets.
+type RewindHold struct {
+	ID    string `json:"id"`             // for bucket forget --state
+	Time  Time   `json:"time,omitzero"`  // of the state
+	Until Time   `json:"until,omitzero"` // the end of its hold
 }
 
 // MessageType implements Message.

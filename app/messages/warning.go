@@ -48,4 +48,5 @@ const (
 	WarnOperatorLeftOut  WarningKind = "operator_left_out"
 	WarnRequestVoided    WarningKind = "request_voided"
 	WarnRewindLimited    WarningKind = "rewind_limited"
+	WarnHeldJunk         WarningKind = "held_junk"
 )

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"holdfast/bucket"
@@ -20,6 +21,8 @@ type monthly struct {
 	month  time.Time // nothing more is due in this month under rule
 	rule   longpast.Rule
 	passed map[ident.CID]bool // commits that do not count as a month's first state
+	after  takeover           // states from before its rewinds do not count either
+	waits  atomic.Bool        // the hold that is due waits for a rewind
 }
 
 // HoldLongPast makes the present month's hold if it is due, and reports whether it has made one.
@@ -32,13 +35,20 @@ func (k *Keeper) HoldLongPast(ctx context.Context) (made bool, err error) {
 	if !rule.On() || m.rule == rule && m.month.Equal(longpast.Month(now)) {
 		return false, nil
 	}
+	if m.after, err = k.lastTakeover(ctx); err != nil {
+		return false, fmt.Errorf("hold this month's first state: %w", err)
+	}
 	held, err := heldThisYear(ctx, k.vault, now)
 	unheld := dueAfter(held, rule, now) > 0
 	// SPEC: A writer counts only its own held states, since those of the writer before may be a thief's.
 	held = slices.DeleteFunc(held, func(s tablestore.State) bool { return !k.store.Wrote(s.Commit) })
 	term := dueAfter(held, rule, now)
-	if err == nil && term > 0 {
-		made, err = k.holdFirst(ctx, longpast.Month(now), term, unheld)
+	waits := term > 0 && k.awaitsRewind(ctx, m.after)
+	m.waits.Store(waits)
+	if err == nil && term > 0 && !waits {
+		month := longpast.Month(now)
+		beganUnrewound := m.after.Time < month.UnixMilli() && month.UnixMilli() < m.after.Rewound
+		made, err = k.holdFirst(ctx, month, term, unheld && !beganUnrewound)
 	}
 	if err != nil {
 		return false, fmt.Errorf("hold this month's first state: %w", err)
@@ -139,7 +149,9 @@ func (k *Keeper) ownStates(ctx context.Context, month time.Time) (_ []tablestore
 		isNew = isNew && !c.Time.Before(month)
 		return !c.Time.Before(month) && !c.Released && k.store.Wrote(c) && !k.monthly.passed[c.Entry]
 	})
-	return slices.DeleteFunc(states, func(s tablestore.State) bool { return !s.Label.IsZero() }), isNew, err
+	return slices.DeleteFunc(states, func(s tablestore.State) bool {
+		return !s.Label.IsZero() || s.Changed.UnixMilli() < k.monthly.after.Rewound
+	}), isNew, err
 }
 
 // firstFilled returns the first of some states that has an object. Without one it commits, unless the table has none either.

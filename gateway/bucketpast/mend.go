@@ -160,6 +160,9 @@ func (m mending) count(p *Plan, r changes.Repair, list bool) (err error) {
 			return err
 		}
 		p.count(item.Change)
+		for _, d := range r.Rows {
+			p.noteRemoved(d, m.since())
+		}
 		p.Access = p.Access || slices.ContainsFunc(r.Rows, changesAccess)
 	}
 	locked, err := r.Unlocks(p.Began)

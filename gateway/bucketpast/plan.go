@@ -45,6 +45,9 @@ type Plan struct {
 	Ended     time.Time // after all changes
 	Caveats   Caveats
 	Reach     changes.Reach // of the chosen keys
+
+	Held         []HeldState // that have versions which the rewind removes
+	firstRemoved time.Time   // when the first of those versions came; zero if there is none
 }
 
 func (p *Plan) count(effect changes.Change) {
@@ -129,6 +132,7 @@ func (r Rewinding) compare(ctx context.Context, past *tablestore.Snapshot, prese
 	for d, err := range guard.Limited(differences) {
 		if err == nil {
 			err = cmp.Or(p.add(d, then, stays), r.list(d))
+			p.noteRemoved(d, r.To)
 		}
 		if err != nil {
 			return Plan{}, nil, err

@@ -83,10 +83,23 @@ func (r Rewinding) check() error {
 // Rewind brings a bucket back, and returns what that has changed. Writes to the bucket, or below the prefix, get
 // table.ErrUnavailable meanwhile. After an interruption the bucket is partly rewound, and the same call finishes it.
 // The error may also be one of PlanRewind.
-func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
+func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (Plan, error) {
 	if err := r.check(); err != nil {
+		return Plan{}, err
+	}
+	p, err := k.rewind(ctx, r)
+	if err != nil || r.Reopen {
 		return p, err
 	}
+	// The rewind is done, so neither step may fail it.
+	if !r.DryRun {
+		_ = k.noteRewind(ctx) // the hold then waits for its day
+	}
+	p.Held, _ = k.heldSince(ctx, p.firstRemoved) // hold list has the states too
+	return p, nil
+}
+
+func (k *Keeper) rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 	still := k.store.Stillness()
 	if r.whole() && !r.DryRun { // closed logs take less room, and their changes can be read without their content
 		_ = k.store.CommitLogs(ctx) // the store reports a failed commit, and the rewind does not need it

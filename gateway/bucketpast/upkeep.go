@@ -42,6 +42,8 @@ type Vault interface {
 // Keeper looks after the past of the buckets at their writer. It is safe for concurrent use.
 type Keeper struct {
 	Eager bool // Run keeps up with a period of under a minute, and each round begins with a commit; set it before Run
+	// Takeover is what the store was opened for. Of sets it.
+	Takeover bucketvault.Takeover
 
 	store   *tablestore.Store
 	vault   Vault
@@ -61,6 +63,7 @@ func New(s *tablestore.Store, v Vault) *Keeper {
 func Of(s *bucketvault.Store) *Keeper {
 	k := New(s.Store, s.Vault)
 	k.losses = s.Losses
+	k.Takeover = s.Takeover
 	return k
 }
 
@@ -86,7 +89,7 @@ func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 		err = fmt.Errorf("compact the logs: %w", err)
 	}
 	var expiring error
-	r.Deleted, expiring = k.expire(ctx, r.NoLongPast != nil)
+	r.Deleted, expiring = k.expire(ctx, r.NoLongPast != nil || k.monthly.waits.Load())
 	r.NotFreed = errors.Join(err, expiring)
 	if err := errors.Join(r.NoLongPast, r.NotHeld, r.NotFreed); err != nil {
 		return r, err

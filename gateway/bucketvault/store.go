@@ -21,7 +21,15 @@ type Store struct {
 	Vault  *Vault
 	Losses *bucketloss.Watch
 
+	Takeover Takeover
+
 	paired bool // a standby waits for its last commit, and then looks for sudden losses itself
+}
+
+// Takeover is what a Store was asked to do with the words.
+type Takeover struct {
+	IsAsked bool
+	Rewinds bool // it goes on from a named time
 }
 
 // OpenStore opens a profile and its table: as the writer if c.Writes is set, else as a reading gateway. It fills in
@@ -40,7 +48,8 @@ func OpenStore(ctx context.Context, c Config, t tablestore.Config) (*Store, erro
 		_ = v.Close() // it has written caches only
 		return nil, fmt.Errorf("open the buckets of vault %s: %w", c.Name, err)
 	}
-	return &Store{s, v, bucketloss.New(s, v), t.Standby}, nil
+	takeover := Takeover{IsAsked: !t.Owner.IsZero(), Rewinds: !t.At.IsZero()}
+	return &Store{s, v, bucketloss.New(s, v), takeover, t.Standby}, nil
 }
 
 func (v *Vault) openTable(ctx context.Context, t tablestore.Config) (s *tablestore.Store, err error) {

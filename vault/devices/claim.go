@@ -33,6 +33,7 @@ type ClaimOptions struct {
 	Enrol     bool          // record the device in the owner's lane (needs a quorum)
 	Judges    bool          // the caller says whether the vault has a quorum, so a claim that only reads waits for one too
 	Life      time.Duration // of the grant; 0 for ever
+	Quota     int64         // with Enrol; as in NewDevice
 	Resume    bool          // use again what an earlier claim with the same Life has left under the name; with Enrol, enrol that device
 }
 
@@ -156,6 +157,9 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 		return Claimed{}, err
 	}
 	if c.Enrol {
+		if err := LimitOwnGrant(ctx, s, c.Kit.Entropy.OwnerKey(), c.Quota); err != nil {
+			return Claimed{}, err
+		}
 		if _, err := Enrol(ctx, s, c.Kit.Entropy.OwnerKey(), s.Profile.Grant); err != nil {
 			return Claimed{}, err
 		}

@@ -36,7 +36,7 @@ func New(rep *replica.Replica, h *holders.Selector, r *requests.Desk, c *charter
 type NewDevice struct {
 	Request ledger.JoinRequest
 	Rights  ledger.Rights
-	Quota   int64         // bytes of shards, on all operators together; 0 for no limit
+	Quota   int64         // bytes of shards, on all operators together; 0 for no limit, or UsualQuota
 	Life    time.Duration // 0 for ever
 }
 
@@ -50,10 +50,14 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 	if reg.History.Revoked[n.Request.Device] {
 		return Invite{}, replica.Final{}, fmt.Errorf("add device %s: %w and cannot come back under the same key", n.Request.Name, ledger.ErrRevoked)
 	}
+	if former := reg.History.Grants[n.Request.Device]; n.Quota == UsualQuota && former.Rights == ledger.Gateway && n.Rights == ledger.Gateway {
+		n.Quota = TotalQuota(former, reg.Charter()) // it is no new gateway
+	}
+	quota := nodeQuota(ctx, reg.Replica, n.Rights, n.Quota)
 	now := reg.Council().Now() // a liar that has answered alone must not set when the grant ends
 	g := ledger.Grant{
 		Vault: reg.Vault(), Device: n.Request.Device, Name: local.ShortName(n.Request.Name), Rights: n.Rights,
-		Quota: quotaOfNode(n.Quota, reg.Charter()), Index: n.Request.Index,
+		Quota: quota, Index: n.Request.Index,
 		// Of two grants the one that was issued later counts, whatever this machine's clock says.
 		Issued: max(ledger.Millis(now), reg.History.Grants[n.Request.Device].Issued+1),
 	}

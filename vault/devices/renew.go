@@ -43,7 +43,7 @@ func (reg *Registry) RenewDevice(ctx context.Context, e seal.Entropy, ref string
 	}
 	n := NewDevice{
 		Request: ledger.JoinRequest{Device: old.Device, Name: old.Name, Index: old.Index},
-		Rights:  old.Rights, Quota: old.Quota * int64(max(reg.Charter().Operators(), 1)),
+		Rights:  old.Rights, Quota: TotalQuota(old, reg.Charter()),
 	}
 	if t.Quota != nil {
 		n.Quota = *t.Quota

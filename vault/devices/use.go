@@ -23,6 +23,8 @@ type DeviceUse struct {
 	// nodes, it is more than what is known: see Unbounded.
 	Bound     int64
 	Unbounded bool // no quota: only the nodes' free space stands in the way
+
+	Free, Left int64 // at the nodes that answered: for the vault, and the part of that within the quota
 }
 
 // usesGrace is how long the slower half of the nodes may take to answer.
@@ -116,6 +118,8 @@ func (u *DeviceUse) take(a poll.Answer[shardrpc.Info], i int, mayAdd bool) {
 		u.Unbounded = true
 	}
 	u.Bound = plus(u.Bound, left)
+	u.Left = plus(u.Left, left)
+	u.Free = plus(u.Free, max(a.Value.Free, 0))
 }
 
 // silent counts a node that has not answered: all of the quota may be left there.

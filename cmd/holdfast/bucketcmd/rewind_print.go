@@ -31,6 +31,9 @@ func (r rewind) message(p bucketpast.Plan, dry bool) messages.Rewind {
 	}
 	m.Closed = r.closedAccess(p, dry)
 	m.Exposed = p.Exposed
+	for _, s := range p.Held {
+		m.HeldStates = append(m.HeldStates, messages.RewindHold{ID: s.ID, Time: cli.Time(s.Date), Until: cli.Time(s.Until)})
+	}
 	if r.Undo != nil {
 		m.Since, m.Until = second(r.Undo.Since), second(r.Undo.Until)
 	}
@@ -58,6 +61,11 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 		}
 	})
 	r.printClosed(a, p, dry)
+	for _, s := range p.Held {
+		forget := remedy.Command{"bucket", "forget", "--state", s.ID[:8], "--apply"}
+		a.WarnAs(messages.WarnHeldJunk, "the state of all buckets of %s is held until %s, and has objects that the rewind removes; if they are junk, give it up%s: %v",
+			typed.FormatTime(s.Date), s.Until.Format(time.DateOnly), prose.Mark(dry, " afterwards"), forget)
+	}
 	if !p.Complete {
 		a.WarnAs(messages.WarnRewindLimited, "writes from shortly before that time may be missing, since not all nodes have sent theirs%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))
 	}

@@ -61,5 +61,6 @@ func runClaim(ctx context.Context, a *cli.App, c devices.ClaimOptions, messageTy
 		Inherit(ctx, a, h, got.Charter.Network, c.Kit.Entropy.OwnerKey())
 	}
 	NoteKit(ctx, a, h, c.Kit, got.Charter)
+	sayOwnQuota(a, c.Quota, got.Profile, got.Charter)
 	return vaulttext.Claimed(ctx, a, h, got, c.Rights, messageType)
 }

@@ -37,6 +37,7 @@ func (pairMessage) MessageType() string { return "s3_pair" }
 // pairFlags are the flags of the commands below `s3 pair`.
 type pairFlags struct {
 	phrase, device, name, keys string
+	quota                      string
 	bootstrap                  []string
 }
 
@@ -52,6 +53,7 @@ func PairCommand(a *cli.App) *cobra.Command {
 	}
 	export.Flags().StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit, to enrol this machine first; - for standard input")
 	export.Flags().StringVar(&f.device, "device", cli.Hostname(), "with --phrase-file: device name of the pair")
+	quotaFlag(export.Flags(), &f.quota)
 	join := &cobra.Command{
 		Use: "join FILE", Short: "make this machine the same device as another gateway", Args: cli.Exactly(1),
 		Long:    "FILE comes from holdfast s3 pair export; - is standard input. Revoking the device locks out both machines.",
@@ -115,6 +117,9 @@ func (f pairFlags) export(ctx context.Context, a *cli.App, path string) error {
 
 // enrolled returns the name of the vault whose device is shared. With the words it makes that device.
 func (f pairFlags) enrolled(ctx context.Context, a *cli.App, h local.Home) (string, error) {
+	if f.phrase == "" && f.quota != "" {
+		return "", exit.Usagef("--quota needs --phrase-file")
+	}
 	if f.phrase == "" {
 		return h.Find(cmp.Or(f.name, a.VaultRef()))
 	}
@@ -123,6 +128,9 @@ func (f pairFlags) enrolled(ctx context.Context, a *cli.App, h local.Home) (stri
 		return "", err
 	}
 	c.Enrol = true
+	if c.Quota, err = readQuota(f.quota, c.Rights); err != nil {
+		return "", err
+	}
 	got, err := access.KitPointer(a).Claim(ctx, h, c)
 	if errors.Is(err, local.ErrExists) {
 		return "", exit.WithHint(err, exit.Usage, "leave out --phrase-file if this machine is a gateway already; otherwise set another "+cli.EnvHome)
@@ -132,6 +140,7 @@ func (f pairFlags) enrolled(ctx context.Context, a *cli.App, h local.Home) (stri
 	}
 	Inherit(ctx, a, h, got.Charter.Network, c.Kit.Entropy.OwnerKey())
 	NoteKit(ctx, a, h, c.Kit, got.Charter)
+	sayOwnQuota(a, c.Quota, got.Profile, got.Charter)
 	return got.Profile.Name, nil
 }
 

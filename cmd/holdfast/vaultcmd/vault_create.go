@@ -46,7 +46,7 @@ type createFlags struct {
 	expiryNewer                int64
 	language, pointer          string
 	yes, noPaper               bool
-	strictHolds                string
+	strictHolds, quota         string
 	past                       ruleflags.LongPastFlags
 	guarded                    bool
 	following                  charters.Following
@@ -86,6 +86,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	ruleflags.DefineAbsentAfter(fl, &f.following, ruleflags.NewVaultsFollow)
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp)
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append, gateway or full")
+	quotaFlag(fl, &f.quota)
 	fl.StringVar(&f.kit, "kit", "", "where to write the recovery kit (default: NAME-kit.txt)")
 	fl.StringVar(&f.phraseOut, "phrase-out", "", "also write the 24 words, without the rest of the kit, to this file")
 	fl.StringVar(&f.device, "device", cli.Hostname(), "device name of this machine")
@@ -119,6 +120,9 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 	}
 	if c.Rights, err = ledger.ParseRights(f.rights); err != nil || !c.Rights.CanAppend() {
 		return c, exit.BadValuef("rights", "%q is not append, gateway or full", f.rights)
+	}
+	if c.Quota, err = readQuota(f.quota, c.Rights); err != nil {
+		return c, err
 	}
 	if c.Retention, err = cli.ParseSpan(f.retention); err != nil {
 		return c, err
@@ -233,6 +237,9 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	a.NoteKitFiles(f.kit, f.phraseOut, printed.page)
 	f.untold = guarding.Appointed(ctx, a, p.Name, c.Guardians)
 	Created(a, p, plan, f, printed)
+	if first, err := p.FirstCharter(); err == nil { // it has just been made
+		sayOwnQuota(a, c.Quota, p, first)
+	}
 	if !f.yes {
 		askWords(a, kit.Entropy, cmp.Or(printed.page, f.kit))
 	}

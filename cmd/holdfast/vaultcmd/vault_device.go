@@ -58,7 +58,7 @@ func deviceAdd(a *cli.App) *cobra.Command {
 	fl := c.Flags()
 	fl.StringVar(&f.rights, "rights", "", "rights of the device: append, read, gateway or full")
 	fl.StringVar(&f.key, "device", "", "the machine's key, as holdfast vault join --request printed it; any other request is refused")
-	cli.SizeFlag(fl, &f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB (default: no limit)")
+	quotaFlag(fl, &f.quota)
 	fl.StringVar(&f.expires, "expires", "", "when its rights expire, such as 90d or 2027-12-31 (default: never)")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringVar(&f.invite, "invite", "", "where to write the invitation (default: FILE.invite)")
@@ -72,13 +72,8 @@ func (f addFlags) device(path string) (n devices.NewDevice, err error) {
 	if n.Rights, err = ledger.ParseRights(f.rights); err != nil {
 		return n, exit.UsageError(err)
 	}
-	if f.quota != "" {
-		if n.Quota, err = cli.ParseQuota(f.quota); err != nil {
-			return n, err
-		}
-		if n.Quota == 0 || !n.Rights.CanAppend() {
-			return n, exit.Usagef("--quota must be above 0, and needs append, gateway or full rights")
-		}
+	if n.Quota, err = readQuota(f.quota, n.Rights); err != nil {
+		return n, err
 	}
 	if f.expires != "" {
 		if n.Life, err = cli.ParseLife(f.expires, time.Now()); err != nil {
@@ -129,6 +124,7 @@ func addDevice(ctx context.Context, a *cli.App, path string, f addFlags) error {
 		return err
 	}
 	defer s.Close()
+	wasGateway := s.Replica.History.Grants[n.Request.Device].Rights == ledger.Gateway
 	invite, _, err := s.Registry.AddDevice(ctx, kit.Entropy, n)
 	if err != nil {
 		return err
@@ -141,6 +137,13 @@ func addDevice(ctx context.Context, a *cli.App, path string, f addFlags) error {
 		return exit.WithHint(err, exit.Failed, "the device is enrolled; the same command with another --invite writes its invitation")
 	}
 	warnOfClosedStore(a, s)
+	granted := s.Replica.History.Grants[n.Request.Device]
+	if !wasGateway {
+		sayUsualQuota(a, n.Quota, granted, s.Replica.Charter())
+	}
+	if n.Quota == devices.UsualQuota {
+		n.Quota = devices.TotalQuota(granted, s.Replica.Charter())
+	}
 	key := n.Request.Device.String()
 	a.ReportFunc(func() cli.Message {
 		grant := vaulttext.GrantFields{Name: n.Request.Name, Device: key, Rights: n.Rights}

@@ -20,6 +20,7 @@ import (
 type joinFlags struct {
 	phrase, request, invite string
 	name, rights, device    string
+	quota                   string
 	bootstrap               []string
 }
 
@@ -44,6 +45,7 @@ func vaultJoin(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: the name it already has)")
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "with --phrase-file: rights of this machine: append, read, gateway or full")
+	quotaFlag(fl, &f.quota)
 	fl.StringVar(&f.device, "device", cli.Hostname(), "device name of this machine")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	return c
@@ -53,6 +55,8 @@ func join(ctx context.Context, a *cli.App, args []string, f joinFlags) error {
 	switch {
 	case f.request != "" && f.invite+f.phrase != "", f.invite != "" && f.phrase != "":
 		return exit.Usagef("--request, --invite and --phrase-file exclude each other")
+	case f.quota != "" && f.phrase == "":
+		return exit.Usagef("--quota needs --phrase-file; otherwise the owner gives it to vault device add")
 	case f.request != "":
 		if len(args) > 0 {
 			return exit.Usagef("--request takes no VAULT: the owner's invitation names the vault")
@@ -66,6 +70,9 @@ func join(ctx context.Context, a *cli.App, args []string, f joinFlags) error {
 		return err
 	}
 	claim.Enrol = true
+	if claim.Quota, err = readQuota(f.quota, claim.Rights); err != nil {
+		return err
+	}
 	return runClaim(ctx, a, claim, "vault_join")
 }
 

@@ -33,6 +33,8 @@ const (
 	GatewayUploads     concern.Kind = "gateway_uploads"     // old unfinished uploads take space
 	GatewayPublic      concern.Kind = "gateway_public"      // ACLs make objects public, and no policy does
 
+	GatewayDeviceQuota concern.Kind = "gateway_device_quota" // its device has used most of its quota
+
 	// GatewayLost says that the nodes have lost data. It ends without a message to the routes.
 	GatewayLost concern.Kind = "gateway_lost"
 	// GatewayIdle says that no gateway has tried to make holds. Only other commands can find that.
@@ -43,7 +45,7 @@ const (
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
-		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys, GatewayLongPast, GatewayUploads, GatewayPublic,
+		GatewayLost, GatewayQuota, GatewayChanged, GatewayKeys, GatewayLongPast, GatewayUploads, GatewayPublic, GatewayDeviceQuota,
 	}
 }
 
