@@ -10,7 +10,7 @@ import (
 
 // Concerns lists all that needs a person, the most severe first, and then the notes.
 func (f Facts) Concerns() []concern.Concern {
-	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofMargin(), f.ofUnchecked(), f.reportedWithRelief(), f.ofDrills(), f.ofJobs(), f.ofKeepRules(),
+	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofMargin(), f.ofUnchecked(), f.reportedWithRelief(), f.ofDrills(), f.ofJobs(), f.ofDatabases(), f.ofKeepRules(),
 		f.ofSources(), f.ofEnds(), f.ofDisks(), f.ofRoom(), f.ofServers(), f.ofLostMachines(), f.ofBehind())
 	if f.hasData() {
 		all = slices.Concat(all, f.ofBuckets(), f.ofGateways(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.ofReplacements(), f.notes())

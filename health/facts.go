@@ -67,6 +67,7 @@ type Facts struct {
 	Gateways   []bucketview.DeviceSpace // only Gather finds them
 	Copies     []holdings.Copy          // off-site, the best first
 	LongPast   longpast.Cover
+	Databases  []Database // only Gather finds them
 
 	Disks      []seats.Gauge // of this machine's store
 	Jobs       []jobs.State  // of this machine
@@ -82,6 +83,8 @@ type Facts struct {
 	own     local.Recorded
 	emptied []catalog.Snapshot // whose emptied paths are open losses
 	news    []loss.News        // only routes get it
+
+	isLogInDoubt bool // Databases may lack the newest seconds
 }
 
 // Part is a part of the facts that can fail on its own.
@@ -95,11 +98,13 @@ const (
 	PartDrills   Part = "drills"
 	PartTrash    Part = "trash"   // only the page lists it
 	PartReports  Part = "reports" // see sources.go
+
+	PartDatabases Part = "databases"
 )
 
 // Parts lists the parts, the most important first.
 func Parts() []Part {
-	return []Part{PartRequests, PartData, PartSources, PartDrills, PartTrash, PartReports}
+	return []Part{PartRequests, PartData, PartSources, PartDrills, PartTrash, PartReports, PartDatabases}
 }
 
 // Note records why a part may be incomplete, unless that is nil. The first reason stays.

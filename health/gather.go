@@ -28,6 +28,7 @@ func Gather(ctx context.Context, s *vault.Session, standing poll.Standing) Facts
 	f := GatherEvents(ctx, s, standing)
 	f.GatherData(ctx, s)
 	f.gatherGateways(ctx, s)
+	f.gatherDatabases(ctx, s)
 	return f
 }
 

@@ -28,7 +28,7 @@ func (p Part) Text() string {
 		return "when each source was last backed up"
 	case PartReports:
 		return "for sudden losses and a gateway's faults"
-	case PartDrills, PartTrash:
+	case PartDrills, PartTrash, PartDatabases:
 	}
 	return "the " + string(p)
 }

@@ -5,6 +5,7 @@ package vault_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/vault/oldvault"
 )
@@ -32,6 +33,7 @@ func TestAGapHasItsReasonAndOnlyAStepThatHelps(t *testing.T) {
 		{moved(oldvault.Carried{Writes: writes, Proven: true, Chosen: true}), "you chose", false},
 		{moved(oldvault.Carried{Writes: writes, Proven: true, KeepsLoss: true}), "sudden loss", false},
 		{moved(oldvault.Carried{Writes: writes, Proven: true, LacksStates: true, KeepsLoss: true}), "held states", false},
+		{moved(oldvault.Carried{Writes: writes, Proven: true, SecondsUntil: time.Unix(2e9, 0)}), "seconds from before the move, which count until 2033-05", true},
 		{moved(oldvault.Carried{Writes: writes, Proven: true}), "read back", true},
 	} {
 		if gap, isOpen := c.move.Gap(writes); !isOpen || !strings.Contains(gap.Why, c.why) || (gap.Late != "") != c.lateHelps {

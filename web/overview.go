@@ -39,6 +39,7 @@ type overviewView struct {
 	Sources   paged[sourceView]
 	Growth    *chart
 	Drills    []drillView
+	Databases []databaseView
 	Committed phrase // the newest commit of the buckets
 	Buckets   string // their URL
 }
@@ -91,6 +92,7 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 	view.Operators = operatorViews(k, r.URL.Query()["lose"])
 	view.Disks, view.Room = diskViews(k.Space, now), roomText(k.Room)
 	view.Margin = marginText(k.Margin)
+	view.Databases = databaseViews(k.Databases)
 	view.Loss = s.lossOf(v, view.Operators)
 	view.Sources = pageOf(r, "sources", sourceRows, k.Sources, func(src overview.Source) sourceView {
 		return sourceView{src, sourceMark(src), ago(src.Last, now), calendarOf(src.Days, now)}

@@ -30,7 +30,7 @@ func (n Note) hasAll(r Result, old past) bool {
 	lacksKind := len(r.Kinds) == 0 || slices.ContainsFunc(r.Kinds, func(c datakind.Coverage) bool { return c.LeftOut != "" || c.Damaged })
 	lacksPresent := r.Lost != 0 || n.isChosen() || lacksKind
 	lacksPast := old.keepsLoss() || old.inKeptBranch || n.lacksState(old)
-	return !lacksPresent && !lacksPast
+	return !lacksPresent && !lacksPast && len(r.Behind.Seconds) == 0
 }
 
 func (n Note) isChosen() bool { return len(n.Skip)+len(n.Leave) > 0 || !n.BucketsAt.IsZero() }
@@ -89,6 +89,7 @@ func (p *pass) noteCarried() {
 		Writes: oldvault.WritesOf(p.from.Replica), Whole: p.short == nil && p.hasAll(p.result, old),
 		Unread: p.result.Lost > 0, Chosen: p.isChosen() || old.inKeptBranch, LacksStates: p.lacksState(old), KeepsLoss: old.keepsLoss(),
 	}
+	p.Carried.SecondsUntil = lastUntil(p.from.seconds)
 	if p.short != nil {
 		p.Carried.NoRoom = len(p.short.Snapshots) > 0 || p.short.Buckets != nil
 	}

@@ -37,6 +37,8 @@ type Behind struct {
 	Quorum      bool     `json:"old_has_quorum"`       // without one, nothing can be deleted from the old vault
 	NoRoom      int      `json:"without_room"`         // snapshots and held states that the nodes have no room for
 	Buckets     bool     `json:"buckets_without_room"` // the nodes have no space for the buckets
+
+	Seconds []Seconds `json:"seconds,omitempty"` // of databases, while they count
 }
 
 // Device is a machine that has used the old vault.
@@ -58,6 +60,7 @@ func (m *Move) newResult(s *source) Result {
 		r.Sent, r.ReadBack = m.Result.Sent, m.Result.ReadBack
 	}
 	r.Behind = Behind{Past: s.Catalog.HasBuckets(), Quorum: s.Replica.Voters().Accept(), Devices: m.otherDevices(s)}
+	r.Behind.Seconds = s.seconds
 	for _, lane := range s.Replica.DeviceLanes() {
 		for _, l := range s.Replica.History.Lanes[lane] {
 			if l.IsSnapshot() && s.Replica.Releases.IsForgotten(l.CID) {

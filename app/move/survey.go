@@ -87,9 +87,10 @@ type source struct {
 	writer   ident.PublicKey    // the device of their gateway
 	losses   loss.Book
 	held     []ident.CID // the states of the buckets that have holds
-	scratch  string      // the cache of a copy, which goes with the source
-	branches Branches    // of that copy
-	kept     []int       // the other ones whose snapshots are carried
+	seconds  []Seconds
+	scratch  string   // the cache of a copy, which goes with the source
+	branches Branches // of that copy
+	kept     []int    // the other ones whose snapshots are carried
 	Survey
 
 	bucketState *bucketview.State // nil if the vault has never had buckets
@@ -164,6 +165,7 @@ func (m *Move) survey(ctx context.Context, s *source) error {
 		return err
 	}
 	m.surveyStates(ctx, s, used)
+	s.surveySeconds(ctx)
 	for _, name := range m.fresh {
 		if !used[name] && !s.Buckets.Used[name] {
 			return fmt.Errorf("%.100q: %w", name, ErrNoSuchItem)

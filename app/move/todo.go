@@ -40,6 +40,7 @@ func (m *Move) Todo(plan *setup.Plan, out Outcome) (all []Task) {
 			commands = append(commands, remedy.Command{"serve", "s3", "--vault", "NAME", "--take-over", "--phrase-file", "NEW-KIT"}.String())
 		}
 		add("join_device", "Device "+d.Name+" still uses the old vault. If it is yours, it must join the new one, and name that in its jobs"+
+			prose.Mark(len(r.Behind.Seconds) > 0, ". Until then, no later second of a database on it can be restored")+
 			prose.Mark(d.Gateway, ". Copy its s3-keys.toml and ipfs-tokens.toml into the new vault's folder")+":", commands...)
 	}
 	if len(devices) > 0 {

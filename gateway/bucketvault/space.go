@@ -29,9 +29,9 @@ func (v *Vault) OwnSpace(ctx context.Context) bucketview.DeviceSpace {
 	infoOf := map[ident.PublicKey]func(context.Context, ...ident.PublicKey) (shardrpc.Info, error){}
 	v.mu.Lock()
 	for _, n := range up {
-		if node := n.Certificate.Node; rep.Charter().Admits(n.Certificate.Operator) {
-			asked = append(asked, ledger.Member{Node: node})
-			infoOf[node] = rep.Holder(node).Info
+		if rep.Charter().Admits(n.Certificate.Operator) {
+			asked = append(asked, ledger.Member{Node: n.Certificate.Node})
+			infoOf[n.Certificate.Node] = rep.Holder(n.Certificate.Node).Info
 		}
 	}
 	v.mu.Unlock()

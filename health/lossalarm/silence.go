@@ -93,11 +93,17 @@ func Silent(database string, last LastWrite) concern.Concern {
 	if last.IsEmpty {
 		subject = fmt.Sprintf("the log of database %s is silent: its bucket has no record", database)
 	}
+	lost := remedy.Stepf("%v", RestoreDatabase(database)).When("if that machine is lost").OnlyIf(!last.IsEmpty)
+	return concern.Concern{Kind: LogSilent, Key: database, Severity: concern.Critical, Subject: subject}.With(slices.Insert(ForSilentLog(database), 1, lost)...)
+}
+
+// ForSilentLog returns the steps for a machine that expects a database's seconds, and does not send them itself.
+func ForSilentLog(database string) remedy.Plan {
 	accept := remedy.Command{"loss", "accept", "--bucket", dblog.Bucket(database), "--only", SilenceID}
-	return concern.Concern{Kind: LogSilent, Key: database, Severity: concern.Critical, Subject: subject}.With(
+	return remedy.Plan{
 		remedy.Stepf("find the cause on the database's machine with %v", remedy.Command{"status"}),
-		remedy.Stepf("%v", RestoreDatabase(database)).When("if that machine is lost"),
-		remedy.Stepf("end this alarm on this machine with %v", accept).When("if the log was turned off on purpose"))
+		remedy.Stepf("end this alarm on this machine with %v", accept).When("if the log was turned off on purpose"),
+	}
 }
 
 // RestoreDatabase returns the command that brings back a database's last second.

@@ -46,7 +46,7 @@ func (s *Source) List(ctx context.Context) (all []Database, _ error) {
 	return all, nil
 }
 
-// list begins with the oldest base whose log has not expired, and goes back from each machine to the one that it has replaced.
+// list begins with the oldest base whose log has not expired.
 func (s *Source) list(ctx context.Context, name string, bases []catalog.Snapshot) (all []Database, _ error) {
 	a, err := s.archive(ctx, name)
 	if err != nil {
@@ -58,6 +58,14 @@ func (s *Source) list(ctx context.Context, name string, bases []catalog.Snapshot
 	}
 	notBefore := bases[oldest].When()
 	a.From = notBefore.Add(-dblog.Silence)
+	if s.cached != nil {
+		return s.cached.list(ctx, a, bases, oldest)
+	}
+	return eachMachine(ctx, a, notBefore, bases)
+}
+
+// eachMachine goes back from each machine to the one that it has replaced.
+func eachMachine(ctx context.Context, a Archive, notBefore time.Time, bases []catalog.Snapshot) (all []Database, _ error) {
 	for before := (time.Time{}); len(all) < maxHosts; {
 		points, err := eachHost(ctx, a, before)
 		if err != nil {
@@ -84,7 +92,7 @@ func (s *Source) list(ctx context.Context, name string, bases []catalog.Snapshot
 				return all, err
 			}
 			if len(spans) > 0 {
-				all = append(all, Database{Name: name, Host: p.Host, HasRivals: len(points) > 1, Server: p.Server, Spans: spans})
+				all = append(all, Database{Name: a.Database, Host: p.Host, HasRivals: len(points) > 1, Server: p.Server, Spans: spans})
 			}
 		}
 		if len(all) == known {

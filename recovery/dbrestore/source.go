@@ -26,7 +26,8 @@ type Source struct {
 	closeFeed func()
 	isCopy    bool // it ends at a commit, and has no open logs
 
-	feed *tablestore.Feed // nil until it is needed
+	feed   *tablestore.Feed // nil until it is needed
+	cached *cache           // nil outside ListCached
 }
 
 // AtNodes reads a vault whose last Sync has given st. Nothing else may use its replica during a call of the Source.

@@ -2,10 +2,12 @@ package oldvault
 
 import (
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/prose"
 	"holdfast/internal/remedy"
+	"holdfast/internal/typed"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 )
@@ -26,6 +28,8 @@ type Carried struct {
 	Chosen      bool `json:"chosen,omitempty"`       // the owner has named what stays behind
 	LacksStates bool `json:"lacks_states,omitempty"` // held states of buckets have stayed behind
 	KeepsLoss   bool `json:"keeps_loss,omitempty"`   // a bucket's state from before a sudden loss is kept
+
+	SecondsUntil time.Time `json:"seconds_until,omitzero"` // seconds of databases have stayed behind, and count until then
 }
 
 // Writes counts what has added data to a vault.
@@ -124,6 +128,9 @@ func (m Move) Gap(writes Writes) (_ Gap, isOpen bool) {
 		return Gap{Why: "it has held states of buckets, which can be carried only before the switch"}, true
 	case c.KeepsLoss:
 		return Gap{Why: "it keeps a bucket's state from before a sudden loss, which no move reads back"}, true
+	case !c.SecondsUntil.IsZero():
+		why := "only it can restore the databases' seconds from before the move, which count until " + typed.FormatTime(c.SecondsUntil)
+		return Gap{Why: why, Late: "after that time, " + remedy.Here + " checks again"}, true
 	}
 	return Gap{Why: "not all of its data was read back from the new vault", Late: carries}, true
 }

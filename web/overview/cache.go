@@ -18,7 +18,7 @@ import (
 
 const (
 	cacheName    = "overview"
-	cacheContext = "holdfast 2026-12 overview in the cache v10" // a new form of Facts needs a new one
+	cacheContext = "holdfast 2026-12 overview in the cache v11" // a new form of Facts needs a new one
 	cacheLimit   = 64 << 20
 )
 

@@ -51,6 +51,7 @@ type Facts struct {
 	Growth    []Point
 	Drills    []Drill  // those with an alarm first
 	Buckets   *Buckets // nil if the vault has none
+	Databases []health.Database
 
 	News      News
 	Requests  []Request // those that need attention first, then the newest

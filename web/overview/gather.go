@@ -82,6 +82,7 @@ func (g *gathering) addData(found health.Facts) {
 		g.Room = st.Capacity
 	}
 	g.Handover, g.Copies = found.Handover, found.Copies
+	g.Databases = found.Databases
 	if b := st.Buckets; b != nil && !b.Deleted {
 		g.Buckets = &Buckets{b.Writer, b.Commit.Time, !b.Blind && b.Err == nil, b.Running, b.Uncommitted, b.Alarm()}
 	}

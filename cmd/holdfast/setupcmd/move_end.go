@@ -92,6 +92,9 @@ func (m *mover) showResult(r move.Result) {
 	for _, line := range r.Kinds.Omissions() {
 		m.session.say("%s", line)
 	}
+	for _, seconds := range r.Behind.Seconds {
+		m.session.say("Only the old vault can restore %s. The log goes on in the new one from its next base.", seconds)
+	}
 	if r.Lost > 0 {
 		m.session.say("NOT CARRIED: %s; the warnings name each.", prose.Plural(int(r.Lost), "item"))
 	}

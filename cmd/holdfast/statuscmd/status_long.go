@@ -2,6 +2,7 @@ package statuscmd
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -44,6 +45,9 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	printSources(a, v.Sources, st.Asked, verbose)
 	if st.Buckets != nil {
 		a.Printf("buckets: %s\n", bucketSummary(st.Buckets))
+	}
+	for _, line := range databaseLines(v.Databases, math.MaxInt) {
+		a.Printf("%s\n", line)
 	}
 	printLongPast(a, v.LongPast)
 	a.PrintKinds("covers", st.Kinds())

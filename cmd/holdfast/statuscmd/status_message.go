@@ -51,6 +51,7 @@ type statusMessage struct {
 	WaysOn     []messages.Way         `json:"ways_on,omitempty"`   // what can be done if too few members vote
 	Network    *networkDue            `json:"network,omitempty"`   // in a closed network
 	Buckets    *bucketState           `json:"buckets,omitempty"`   // if the vault has some
+	Databases  []databaseState        `json:"databases,omitempty"` // that have a log
 	Offsite    []copyJSON             `json:"offsite,omitempty"`   // the copies, the best first
 	Space      []space.DiskJSON       `json:"space,omitempty"`     // of this machine's store
 	LongPast   *longPastState         `json:"long_past,omitempty"` // if it is on, and this device may read
@@ -76,7 +77,7 @@ func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []messages
 		Drills:         listOf(v.Drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.Drills.Now) }),
 		DrillAlarm:     len(v.Drills.Alarms()) > 0, Jobs: listOf(v.Jobs, announce.JobMessageOf), Ends: cli.EndsOf(v.Ends, ch), WaysOn: ways, Network: networkDueOf(v.Facts),
 		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(), Concerns: v.concernsFor(a), Space: space.JSON(v.space), Offsite: copiesJSON(v.Copies, v.Now),
-		LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st),
+		Databases: listOf(v.Databases, databaseStateOf), LongPast: longPastStateOf(v.LongPast), RecoverableFrom: recoverableFrom(st),
 	}
 }
 

@@ -47,6 +47,12 @@ func writeStatusMetrics(path string, v statusView) error {
 		f.Set("holdfast_status_end_timestamp_seconds", "The earliest end of a certificate, allowance or grant, if it is within 60 days.",
 			labels.With("kind", string(e.Kind)), float64(e.At.Unix()))
 	}
+	for _, d := range v.Databases {
+		if !d.IsEnded && !d.To.IsZero() {
+			f.Set("holdfast_status_log_age_seconds", "Age of a database's last second that can be restored. It is absent while the silence is accepted.",
+				labels.With("database", d.Name), max(0, v.Now.Sub(d.To).Seconds()))
+		}
+	}
 	for _, s := range v.Jobs {
 		f.Set("holdfast_job_alarm", "1 if the job has failed, was missed or cannot be checked.", labels.With("name", s.Name), textfile.Bool(s.Alarm() != ""))
 	}

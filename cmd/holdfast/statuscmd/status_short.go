@@ -20,7 +20,7 @@ import (
 )
 
 // shortLines is how many lines a status without an alarm takes on a terminal, unless it has more notes than fit.
-// The space of a store's disks comes on top.
+// The databases and the space of a store's disks come on top.
 const shortLines = 8
 
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.
@@ -74,6 +74,9 @@ func printShort(a *cli.App, v statusView) {
 	shown := max(shortLines-1-len(calm), min(len(v.Sources), 1)) // no note hides the time of the last backup
 	for _, row := range rows[:min(len(rows), shown)] {
 		calm = append(calm, strings.TrimRight(prose.Fit(row, width), " "))
+	}
+	for _, line := range databaseLines(v.Databases, 1) {
+		calm = append(calm, fold(line, "    ")...)
 	}
 	for _, row := range v.spaceRows() {
 		calm = append(calm, fold(fmt.Sprintf("%-10s %s", row[0]+":", row[1]), strings.Repeat(" ", 11))...)
