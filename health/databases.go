@@ -19,10 +19,13 @@ import (
 	"holdfast/vault/jobs"
 )
 
-// This file holds what is said of the databases that have a log. A service that fails is its job's alarm.
+// This file holds what is said of the databases that have a log.
 
-// LogNoBase says that a database's log has no base, so that its newest seconds cannot be restored.
-const LogNoBase concern.Kind = "log_no_base"
+// Why a database's newest seconds cannot be restored.
+const (
+	LogNoBase      concern.Kind = "log_no_base"
+	LogInterrupted concern.Kind = "log_interrupted" // its service fails, and has not for long enough to fail its job
+)
 
 // Database is what one machine has sent of a database's log.
 type Database struct {
@@ -116,9 +119,8 @@ func GapText(gap dblog.Span) string {
 
 func (f Facts) ofDatabases() (all []concern.Concern) {
 	for _, job := range f.Jobs {
-		if lacksBase(job) {
-			subject := fmt.Sprintf("the log of database %s has no base, so its newest seconds cannot be restored", job.Log.Database)
-			all = append(all, warning(LogNoBase, job.Log.Database, subject, remedy.Stepf("make one now: %v", JobNext(job))))
+		if job.Log != nil && job.Alarm() == "" {
+			all = append(all, ofLogOf(job)...)
 		}
 	}
 	for _, d := range f.Databases {
@@ -138,10 +140,21 @@ func (f Facts) ofDatabases() (all []concern.Concern) {
 	return all
 }
 
-// lacksBase is false while a base is being made, and for a job that has an alarm of its own.
-func lacksBase(job jobs.State) bool {
-	if job.Log == nil || job.Log.Standby {
-		return false
+// ofLogOf is for a job without an alarm of its own. A route is spared both concerns, which the service mends or soon reports itself.
+func ofLogOf(job jobs.State) []concern.Concern {
+	name := job.Log.Database
+	var c concern.Concern
+	switch {
+	case !job.LogRuns:
+		c = warning(LogInterrupted, name, "the log of database "+name+" is not sent: "+LogTrouble(job), JobNext(job))
+	case job.Log.Error != "":
+		c = warning(LogInterrupted, name, "the log of database "+name+" is not sent: "+LogTrouble(job), remedy.Stepf("fix that, and the service goes on by itself"))
+	case job.Log.Standby, job.Open, !job.Log.Since.IsZero():
+		return nil
+	default:
+		subject := "the log of database " + name + " has no base, so its newest seconds cannot be restored"
+		c = warning(LogNoBase, name, subject, remedy.Stepf("make one now: %v", JobNext(job)))
 	}
-	return job.Log.Since.IsZero() && !job.Open && job.Alarm() == ""
+	c.Wait = concern.Patience
+	return []concern.Concern{c}
 }

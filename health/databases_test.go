@@ -28,14 +28,17 @@ func TestADatabaseHasOneConcernAtMost(t *testing.T) {
 		change   func(*health.Facts)
 		want     concern.Kind
 	}{
-		"it is sent":        {listed(299 * time.Second), func(*health.Facts) {}, ""},
-		"it is silent":      {listed(5 * time.Minute), func(*health.Facts) {}, lossalarm.LogSilent},
-		"that is accepted":  {listed(time.Hour), func(f *health.Facts) { f.Databases[0].IsEnded = true }, ""},
-		"it has no second":  {health.Database{Name: "orders", IsListed: true}, func(*health.Facts) {}, health.LogNoBase},
-		"its chain is new":  {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{}) }, health.LogNoBase},
-		"a base is running": {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{}); f.Jobs[0].Open = true }, ""},
-		"at its standby":    {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{Standby: true}) }, lossalarm.LogSilent},
-		"its service fails": {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{Error: "no login"}) }, health.JobFailed},
+		"it is sent":         {listed(299 * time.Second), func(*health.Facts) {}, ""},
+		"it is silent":       {listed(5 * time.Minute), func(*health.Facts) {}, lossalarm.LogSilent},
+		"that is accepted":   {listed(time.Hour), func(f *health.Facts) { f.Databases[0].IsEnded = true }, ""},
+		"it has no second":   {health.Database{Name: "orders", IsListed: true}, func(*health.Facts) {}, health.LogNoBase},
+		"its chain is new":   {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{}) }, health.LogNoBase},
+		"a base is running":  {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{}); f.Jobs[0].Open = true }, ""},
+		"at its standby":     {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{Standby: true}) }, lossalarm.LogSilent},
+		"it has just failed": {listed(time.Hour), func(f *health.Facts) { service(f, dblog.Status{Error: "no login", FailingSince: now}) }, health.LogInterrupted},
+		"it keeps failing": {listed(time.Hour), func(f *health.Facts) {
+			service(f, dblog.Status{Error: "no login", FailingSince: now.Add(-time.Hour)})
+		}, health.JobFailed},
 		"a gateway says so": {listed(time.Hour), func(f *health.Facts) {
 			f.Reported = []concern.Concern{lossalarm.Silent("orders", lossalarm.LastWrite{Time: now})}
 		}, lossalarm.LogSilent},

@@ -73,7 +73,7 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 		return false
 	case Blind, DumpMissing, NotResumed, NotScheduled, KeepRulesStuck:
 		return true
-	case JobFailed, JobMissed, JobUnknown, LogNoBase: // a run that has only begun may yet fail
+	case JobFailed, JobMissed, JobUnknown, LogNoBase, LogInterrupted: // a run that has only begun may yet fail
 		return !slices.ContainsFunc(f.Jobs, func(s jobs.State) bool { return s.Open })
 	case DrillFailed, DrillOverdue:
 		return f.Unchecked[PartDrills] == nil

@@ -25,6 +25,7 @@ func TestStatusAndAMoveNameADatabasesSeconds(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	s := newLogShop(t, testnet.Config{})
 	s.prints(exit.Attention, []string{"status", "--exit-code"}, "orders  no second can be restored yet", "holdfast-log-orders --only silence")
+	s.last.First = time.Now().Unix() // the base is of this second
 	first := s.nextSecond()
 	s.send([]byte("a"), first)
 	s.prints(exit.Done, []string{"status", "--exit-code"}, "orders  any second from "+typed.FormatTime(first))
