@@ -150,8 +150,8 @@ func (p *Plan) HasBackedUp(j jobs.Job, state jobs.State) bool {
 	hasSucceeded := !state.Succeeded.IsZero() && state.Error == "" && state.Vault == p.ID.String()
 	hadVault := p.Start == StartExisting && !p.Carried
 	isResumedNow := slices.Contains(p.Resumed, j.Name)
-	hasBase := state.Log != nil && !state.Log.Since.IsZero()
-	if j.HasLog() && !hasBase {
+	isKept := state.Log != nil && !state.Log.Since.IsZero() && state.Log.Error == ""
+	if j.HasLog() && !isKept {
 		return false
 	}
 	return hasSucceeded && hadVault && !isResumedNow

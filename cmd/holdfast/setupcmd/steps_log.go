@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"holdfast/app/setup"
 	"holdfast/cmd/holdfast/gateways"
@@ -82,13 +84,13 @@ func (s *installer) reportKept(ctx context.Context, l *setup.Log, failure string
 	case status.Error != "" || status.Since.IsZero():
 		s.session.failed(logStep, failure, errors.New(cmp.Or(status.Error, "its log has no base yet")), s.continuousCommand())
 	default:
-		s.session.step(logStep, st, "Every second of %s since %s can be restored. Job %s makes the bases, and a service sends the log. To restore:",
-			l.Server.Title(), typed.FormatTime(status.Since), l.Job)
 		restore := remedy.Command{"restore"}
 		if !s.plan.Full { // this machine may not read
 			restore = remedy.Command{"recover", "--phrase-file", "KIT"}
 		}
-		s.session.line("  %v", restore.With("--database", database, "--at", "TIME", "--target", "DIR"))
+		text := fmt.Sprintf("Every second of %s since %s can be restored. Job %s makes the bases, and a service sends the log. To restore:",
+			l.Server.Title(), typed.FormatTime(status.Since), l.Job)
+		s.endLogStep(st, text, restore.With("--database", database, "--at", "TIME", "--target", "DIR").String())
 		if _, isGatewayHere := gateway.Running(ctx, s.plan.Home, s.plan.Name); isGatewayHere && s.plan.LacksPing(l) {
 			s.session.todo("log_ping", "This machine cannot report its own death. Have an outside monitor expect a call each minute, and give its ping URL:",
 				s.continuousCommand()+" --log-ping URL")
@@ -102,11 +104,16 @@ func (s *installer) reportDumpOnly(l *setup.Log) {
 		return
 	}
 	if l.Refusal == nil {
-		s.session.step(logStep, stateSkipped, "%s To keep every second of %s, run:", s.lossText(l), l.Server.Title())
-		s.session.line("  %s", s.continuousCommand())
+		s.endLogStep(stateSkipped, s.lossText(l)+" To keep every second of "+l.Server.Title()+", run:", s.continuousCommand())
 		return
 	}
 	next, lines := cureOf(l)
-	s.session.step(logStep, stateSkipped, "%s Setup cannot keep every second of %s: %s. %s", s.lossText(l), l.Server.Title(), whyNoLog(l), next)
+	s.endLogStep(stateSkipped, fmt.Sprintf("%s Setup cannot keep every second of %s: %s. %s", s.lossText(l), l.Server.Title(), whyNoLog(l), next), lines...)
+}
+
+// endLogStep prints commands or settings below a text. The JSON message has them too.
+func (s *installer) endLogStep(st state, text string, lines ...string) {
+	s.session.Record(stepMessage{Step: logStep, State: st, Message: strings.Join(append([]string{text}, lines...), "\n")})
+	s.session.say("%s", text)
 	s.showLines(lines)
 }

@@ -67,7 +67,7 @@ start() { # FOLDER
 	[ ${#inside[@]} = 0 ] || data=/data
 	local common=(--no-defaults --user=root --skip-networking --datadir="$data" --socket="$socket/sql" "${options[@]}")
 	case $product in
-	postgresql) command=(setpriv --reuid postgres --regid postgres --clear-groups postgres -D "$data" -k "$socket" -h '') ;;
+	postgresql) command=(setpriv --reuid postgres --regid postgres --clear-groups postgres -D "$data" -k "$socket" -h '' "${options[@]}") ;;
 	mysql) command=(mysqld "${common[@]}" --mysqlx=OFF --performance-schema=OFF) ;;
 	mariadb) command=(/usr/sbin/mariadbd "${common[@]}" --innodb-log-file-size=8M) ;;
 	esac
@@ -91,6 +91,11 @@ stop() {
 	await test ! -e "$socket/sql" -a ! -e "$1/postmaster.pid"
 	[ -z "${running:-}" ] || wait "$running"
 	running=
+}
+restart() { # OPTIONS...
+	stop "$T/srv/db"
+	options=("$@")
+	start "$T/srv/db"
 }
 order() { for _ in $(seq "$1"); do sql "insert into orders (note) values ('tea')" shop; done; }
 
@@ -160,9 +165,17 @@ turn_on_later() {
 	cp shop/home/holdfast.toml jobs.toml
 	if [ "$product" = mariadb ]; then
 		refuses 'writes no binary log' shop ${again#holdfast } --scheduler cron
-		options=("--$(printed log_bin | tr -d ' ')" "--$(printed expire_logs | tr -d ' ')")
-		stop "$T/srv/db"
-		start "$T/srv/db"
+		local advised=("--$(printed log_bin | tr -d ' ')" "--$(printed expire_logs | tr -d ' ')")
+		restart "${advised[@]}" --binlog-ignore-db=shop
+		refuses 'leaves out some databases' shop ${again#holdfast } --scheduler cron
+		restart "${advised[@]}"
+	fi
+	if [ "$product.$place" = postgresql.host ]; then
+		restart --wal_level=minimal --max_wal_senders=0
+		refuses 'wal_level is minimal' shop ${again#holdfast } --scheduler cron
+		restart --max_wal_senders=0
+		refuses 'would not let pg_basebackup in' shop ${again#holdfast } --scheduler cron
+		restart
 	fi
 	if [ "$product" = postgresql ]; then
 		"${inside[@]}" install -d -o postgres "$socket/far"
