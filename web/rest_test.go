@@ -45,7 +45,7 @@ func TestAnUnmountedDiskIsNoAlarmAndAFailedJobIsOne(t *testing.T) {
 
 	record := func(failure error) {
 		_, _ = jobs.OpenBook(m.cfg.Home.Dir).Record(t.Context(), jobs.State{Name: "nightly"}, jobs.Recording{
-			Counts: true, Now: m.now, Work: func() error { return failure }, Describe: error.Error,
+			Counts: true, Now: m.now, Work: func() error { return failure }, Describe: func(err error) jobs.Failure { return jobs.Failure{Text: err.Error()} },
 			Tell: func(context.Context, jobs.State) error { return nil }, Warn: func(err error) { t.Error(err) },
 		}) // it returns that failure
 	}

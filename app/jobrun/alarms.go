@@ -25,15 +25,19 @@ func withCurrentRoutes(s jobs.State, config string) jobs.State {
 	return s
 }
 
+func (r Runner) routesOf(s jobs.Setup) []notify.Route {
+	return s.Notify.Config().Routes(jobs.AlarmShell(s.File, r.Home.Dir))
+}
+
 // sendersOf returns a function for each route of a job's alarm or recovery. A monitor learns of the recovery by ping-success.
 func (r Runner) sendersOf(ctx context.Context, s jobs.State) map[string]func() error {
-	routes := r.Commands.Routes(s.Setup)
+	routes := r.routesOf(s.Setup)
 	if url := s.Notify.PingFailure; url != "" && s.Alarm() != "" {
 		routes = append(routes, notify.PingRoute(url))
 	}
 	senders := map[string]func() error{}
 	for _, route := range routes {
-		senders[route.Name] = func() error { return route.Send(ctx, r.Failures.Alarm(s)) }
+		senders[route.Name] = func() error { return route.Send(ctx, r.Alarm(s)) }
 	}
 	return senders
 }

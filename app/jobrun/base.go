@@ -58,7 +58,7 @@ func baseFlags(p dblog.Product) []string {
 // backUp makes a job's snapshot. That of a job with a log becomes the log's base.
 func (r Runner) backUp(ctx context.Context, j jobs.Job, ownVault bool) error {
 	if !j.HasLog() {
-		return r.Commands.Backup(ctx, j, nil)
+		return r.Backup(ctx, j, nil)
 	}
 	if !ownVault {
 		return r.backUpWithoutBase(ctx, j, errors.New("a base belongs in the vault of its log"))
@@ -68,7 +68,7 @@ func (r Runner) backUp(ctx context.Context, j jobs.Job, ownVault bool) error {
 		return r.backUpWithoutBase(ctx, j, err)
 	}
 	var unnamed error
-	err = r.Commands.Backup(ctx, asBase, func(stored backup.Result) {
+	err = r.Backup(ctx, asBase, func(stored backup.Result) {
 		if len(stored.Notes.FailedDatabases()) == 0 { // a dump that has broken off is no base
 			unnamed = pending.Done(ctx, stored.ID())
 		}
@@ -103,7 +103,7 @@ func (r Runner) beginBase(ctx context.Context, j jobs.Job) (jobs.Job, *logship.P
 func (r Runner) backUpWithoutBase(ctx context.Context, j jobs.Job, why error) error {
 	isDump := j.TakesBaseFlags() && ctx.Err() == nil
 	if isDump {
-		if err := r.Commands.Backup(ctx, j, nil); err != nil {
+		if err := r.Backup(ctx, j, nil); err != nil {
 			return err
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"syscall"
 	"time"
@@ -57,8 +56,8 @@ func (f *follower) makeBase(ctx context.Context) error {
 		return err
 	}
 	run := exec.CommandContext(ctx, f.Program, "run", f.name, "--config", f.file, "--quiet")
-	run.Stdout = os.Stderr
-	run.Stderr = os.Stderr
+	run.Stdout = f.Output
+	run.Stderr = f.Output
 	run.Cancel = func() error { return run.Process.Signal(syscall.SIGTERM) } // its after hook is still due
 	notRun := run.Run()
 	s, err := f.endOfRun(ctx, f.name) // another run may have come first

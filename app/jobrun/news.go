@@ -13,9 +13,9 @@ import (
 // NewsRoutes are those of the [notify] at the top of a job's file, or else the job's own.
 func (r Runner) NewsRoutes(s jobs.Setup) []notify.Route {
 	if shared, _ := r.Book.Shared(s.File); shared.Notify.Config().HasRoute() { // a broken file has its own alarm
-		return r.Commands.Routes(shared)
+		return r.routesOf(shared)
 	}
-	return r.Commands.Routes(s)
+	return r.routesOf(s)
 }
 
 // forwardNews sends the requests, charter changes and drill alarms of the jobs' vaults. A vault that
@@ -35,7 +35,7 @@ func (r Runner) forwardNews(ctx context.Context, all ...jobs.State) (failed erro
 func (r Runner) checkVaults(ctx context.Context, all []jobs.State) (failed error) {
 	routes := r.newsRoutesByVault(all)
 	for _, vault := range slices.Sorted(maps.Keys(routes)) {
-		check := r.Commands.BeginCheck("jobs", vault)
+		check := r.BeginCheck("jobs", vault)
 		if check.SparesSleep(ctx) {
 			continue
 		}
@@ -57,7 +57,7 @@ func (r Runner) newsRoutesByVault(all []jobs.State) map[string][]notify.Route {
 }
 
 func (r Runner) forwardNewsOf(ctx context.Context, vault string, routes []notify.Route) (isSeen bool, _ error) {
-	unseen, err := r.Commands.ForwardNews(ctx, vault, routes)
+	unseen, err := r.ForwardNews(ctx, vault, routes)
 	r.warnOf("", unseen)
 	return unseen == nil && ctx.Err() == nil, err
 }

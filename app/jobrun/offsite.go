@@ -42,11 +42,11 @@ func (r Runner) copyAfterCheck(ctx context.Context, all []jobs.State) {
 		if err != nil || Rests(r.Store, vault, r.Now()) {
 			continue
 		}
-		check := r.Commands.BeginCheck("copies", name)
+		check := r.BeginCheck("copies", name)
 		if check.SparesSleep(ctx) && !r.hasStaleCopy(vault, r.Store.LastEntry()) {
 			continue
 		}
-		failed, stopped := r.Commands.UpdateCopies(ctx, name)
+		failed, stopped := r.UpdateCopies(ctx, name)
 		check.Done()
 		if stopped { // the next vault's copy may be on the same disk
 			return
@@ -93,7 +93,7 @@ func (r Runner) copyOffsite(ctx context.Context, s jobs.State) {
 		if destination.Any(r.Home, name) && ctx.Err() == nil {
 			r.Events(Copying{})
 		}
-		hasFailed, stopped := r.Commands.UpdateCopies(ctx, name)
+		hasFailed, stopped := r.UpdateCopies(ctx, name)
 		failed = failed || hasFailed
 		if stopped {
 			break

@@ -13,11 +13,11 @@ import (
 // perform runs a job's hooks, its backup and its keep rules.
 func (r Runner) perform(ctx context.Context, j jobs.Job, ownVault bool) error {
 	if ctx.Err() != nil { // while it waited for the network
-		return r.Failures.Explain(ctx, j, ctx.Err())
+		return r.Explain(ctx, j, ctx.Err())
 	}
 	release, err := r.followMove(ctx, j)
 	if err != nil {
-		return r.Failures.Explain(ctx, j, err)
+		return r.Explain(ctx, j, err)
 	}
 	isMoving := release != nil
 	if isMoving {
@@ -52,13 +52,13 @@ func (r Runner) perform(ctx context.Context, j jobs.Job, ownVault bool) error {
 				r.warn("the keep rules of job %s are skipped in another vault", j.Name)
 				return nil
 			}
-			return r.Commands.Forget(ctx, j)
+			return r.Forget(ctx, j)
 		},
 		Disks: disks, Finisher: disks.finisher(),
 	})
 	disks.record(err)
 	if err != nil {
-		return disks.explain(r.Failures.Explain(ctx, j, err))
+		return disks.explain(r.Explain(ctx, j, err))
 	}
 	if pings {
 		r.pingJob(ctx, j, "notify.ping-success")

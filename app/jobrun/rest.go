@@ -1,6 +1,7 @@
 package jobrun
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"time"
@@ -59,4 +60,35 @@ func Look(store ownstore.Store) (present, absent []string) {
 		}
 	}
 	return present, absent
+}
+
+// Check is one look of a timer at a vault, which may be in this machine's store.
+type Check struct {
+	runner        Runner
+	began         time.Time
+	name, network string // empty if the vault is unknown
+}
+
+// BeginCheck is for the timer of a name. It touches no disk of the store.
+func (r Runner) BeginCheck(timer, vault string) Check {
+	c := Check{runner: r, began: time.Now()}
+	if name, err := r.Home.Find(vault); err == nil && r.Store.Home != "" {
+		p, _ := r.Home.Load(name)    // a damaged profile is in no store
+		first, _ := p.FirstCharter() // likewise
+		c.name = timer + "-" + p.Vault.String()
+		c.network = first.Network
+	}
+	return c
+}
+
+// SparesSleep reports whether the store sleeps, and need not wake for this look.
+func (c Check) SparesSleep(ctx context.Context) bool {
+	return c.name != "" && !c.runner.UsesStore(ctx) && c.runner.Store.SparesCheck(c.name, c.network)
+}
+
+// Done records that the vault was seen, and that its news were passed on.
+func (c Check) Done() {
+	if c.name != "" {
+		c.runner.Store.NoteCheck(c.name, c.network, c.began)
+	}
 }

@@ -17,7 +17,7 @@ func (r Runner) retryJobs(ctx context.Context, all []jobs.State) (hasStarted boo
 			continue
 		}
 		if _, isAsked := answers[s.Vault]; !isAsked {
-			answers[s.Vault] = r.Commands.Answers(ctx, where)
+			answers[s.Vault] = r.answers(ctx, where)
 		}
 		awaited := r.awaitedFor(where)
 		if !answers[s.Vault] {
@@ -29,7 +29,7 @@ func (r Runner) retryJobs(ctx context.Context, all []jobs.State) (hasStarted boo
 		}
 		r.say("%s now, so job %s runs again", awaited, s.Name)
 		hasStarted = true
-		r.warnOf("job "+s.Name, r.Commands.Restart(ctx, s))
+		r.warnOf("job "+s.Name, r.Restart(ctx, s))
 	}
 	return hasStarted
 }

@@ -83,23 +83,21 @@ func (r Runner) await(ctx context.Context, j jobs.Job, limit time.Duration) {
 	if limit <= 0 || r.followDisks(j).mayMount() {
 		return
 	}
-	defer r.Commands.ReleaseStore(ctx)             // while this job waits for its turn, another may have to stop the store
+	defer r.ReleaseStore(ctx)                      // while this job waits for its turn, another may have to stop the store
 	if p, err := r.awaitedProfile(j); err == nil { // otherwise the backup says why
-		r.Commands.Await(ctx, lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, limit)
+		r.AwaitVault(ctx, lookup.Lookup{Vault: p.Vault, Bootstrap: p.Bootstrap}, limit)
 	}
 }
 
 // record does the work as a run of the job, and then all that follows a run.
 func (r Runner) record(ctx context.Context, s jobs.State, run jobs.Recording) error {
 	defer shell.OutliveOutput()()
-	run.Describe = r.Failures.Describe
-	run.DiskAdvice = r.Failures.DiskAdvice
-	run.ExitName = r.Failures.ExitName
+	run.Describe = r.Describe
 	run.Warn = func(err error) { r.warnOf("job "+s.Name, err) }
 	run.Now = r.Now
 	run.Tell = r.tellAfterRun
 	s, failed := r.Book.Record(ctx, s, run)
-	lacksNodes := r.Failures.LacksNodes(failed)
+	lacksNodes := r.LacksNodes(failed)
 	if errors.Is(failed, jobs.ErrRunning) {
 		return remedy.Fail(fmt.Errorf("job %s: %w", s.Name, failed), errkind.Busy, remedy.Stepf("wait for it to end; %v shows since when it runs", remedy.Command{"schedule", "list"}))
 	}

@@ -2,6 +2,7 @@ package jobrun
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"holdfast/app/backup"
@@ -9,7 +10,6 @@ import (
 	"holdfast/node/ownstore"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
-	"holdfast/vault/replica/lookup"
 )
 
 // Runner runs the jobs of one machine.
@@ -19,61 +19,34 @@ type Runner struct {
 	Store   ownstore.Store // which need not exist
 	Options local.Options
 	Now     func() time.Time
-	Program string // this executable, if it may be started again
+	Program string    // this executable, if it may be started again
+	Output  io.Writer // of the processes that it starts
+	Events  func(Event)
 
-	Commands Commands
-	Failures Failures
-	Events   func(Event)
-}
+	// UsesStore reports whether this process has woken the store, and ReleaseStore ends that use.
+	UsesStore    func(context.Context) bool
+	ReleaseStore func(context.Context)
 
-// Commands is the work of other commands that a run needs.
-type Commands interface {
+	// These steps show their progress and their results as the commands of the same work do.
+
 	// Backup calls stored, unless that is nil, as soon as the snapshot is final.
-	Backup(ctx context.Context, j jobs.Job, stored func(backup.Result)) error
-	Forget(context.Context, jobs.Job) error
-	// RunWaitingDrill starts the drill that waits for a job of a vault.
-	RunWaitingDrill(ctx context.Context, job, vault string) error
-	// Restart has a job's scheduler run it once more.
-	Restart(context.Context, jobs.State) error
-
+	Backup func(ctx context.Context, j jobs.Job, stored func(backup.Result)) error
+	Forget func(context.Context, jobs.Job) error
 	// UpdateCopies updates a vault's off-site copies. Stopped says that another command has ended that.
-	UpdateCopies(ctx context.Context, vaultName string) (failed, stopped bool)
+	UpdateCopies func(ctx context.Context, vaultName string) (failed, stopped bool)
 	// StopCopies interrupts the off-site runs of all vaults.
-	StopCopies(context.Context) error
-
-	Routes(jobs.Setup) []notify.Route
+	StopCopies func(context.Context) error
 	// ForwardNews looks at a vault, and sends what the routes have not had. Unseen says that the look has failed.
-	ForwardNews(ctx context.Context, vault string, routes []notify.Route) (unseen, failed error)
+	ForwardNews func(ctx context.Context, vault string, routes []notify.Route) (unseen, failed error)
+	// Restart has a job's scheduler run it once more.
+	Restart func(context.Context, jobs.State) error
 
-	// Await returns when a quorum of a vault's members answers, or at the limit.
-	Await(ctx context.Context, where lookup.Lookup, limit time.Duration)
-	Answers(context.Context, lookup.Lookup) bool
+	// These know the exit codes and the messages.
 
-	// ReleaseStore ends this process's use of the store. StopStore also stops the store, and the off-site runs.
-	ReleaseStore(context.Context)
-	StopStore(context.Context) error
-	// BeginCheck is for a timer's look at a vault, which may be in the store.
-	BeginCheck(timer, vault string) Check
-}
-
-// Check is one look of a timer at a vault.
-type Check interface {
-	// SparesSleep reports whether the store sleeps, and need not wake for this look.
-	SparesSleep(context.Context) bool
-	// Done records that the vault was seen.
-	Done()
-}
-
-// Failures words and classifies the failures of a run.
-type Failures interface {
 	// Explain gives the failure of a job's work the steps that apply to a job.
-	Explain(context.Context, jobs.Job, error) error
-	LacksNodes(error) bool
+	Explain    func(context.Context, jobs.Job, error) error
+	Describe   func(error) jobs.Failure
+	LacksNodes func(error) bool
 	// Alarm returns the message for a job's alarm, or without one for its recovery.
-	Alarm(jobs.State) notify.Message
-
-	// These are the functions of jobs.Recording.
-	Describe(error) string
-	DiskAdvice(error) string
-	ExitName(error) string
+	Alarm func(jobs.State) notify.Message
 }

@@ -95,7 +95,7 @@ func (d *jobDisks) GoInAfter(ctx context.Context) bool {
 	if d.storeComesAndGoes() {
 		return true
 	}
-	d.Commands.ReleaseStore(ctx)
+	d.ReleaseStore(ctx)
 	return false
 }
 
@@ -103,7 +103,7 @@ func (d *jobDisks) GoInAfter(ctx context.Context) bool {
 func (d *jobDisks) LetGo(ctx context.Context, failure error) {
 	d.present, _ = d.look()
 	hasNoStore := d.usesStore && len(d.present) == 0
-	if !hasNoStore && !d.Failures.LacksNodes(failure) {
+	if !hasNoStore && !d.LacksNodes(failure) {
 		d.finishWork(ctx, failure)
 	}
 	// A stopped store pauses its checks, so it runs on once a success has shown that the disk is another.
@@ -121,12 +121,14 @@ func (d *jobDisks) freeAfterKill(ctx context.Context, next jobs.Hook) {
 // free interrupts the off-site runs, which may use any disk, and stops the store if that is wanted.
 func (d *jobDisks) free(ctx context.Context, withStore bool) {
 	ctx = context.WithoutCancel(ctx)
-	var err error
-	if withStore && len(d.present) > 0 {
+	stopsStore := withStore && len(d.present) > 0
+	if stopsStore {
 		d.hasFreed = true
-		err = d.Commands.StopStore(ctx)
-	} else {
-		err = d.Commands.StopCopies(ctx)
+		d.ReleaseStore(ctx)
+	}
+	err := d.StopCopies(ctx)
+	if err == nil && stopsStore {
+		err = d.Store.Stop(ctx)
 	}
 	d.warnOf("job "+d.job.Name+" cannot let go of its disks", err)
 }
@@ -143,7 +145,7 @@ func (d *jobDisks) finishWork(ctx context.Context, failure error) {
 		defer cancel()
 	}
 	s, _ := d.Book.State(d.job.Name, d.Now())
-	d.warnOf("job "+s.Name, d.Commands.RunWaitingDrill(limited, d.job.Name, s.Vault))
+	d.warnOf("job "+s.Name, d.runWaitingDrill(limited, d.job.Name, s.Vault))
 	d.warnOf("job "+s.Name, d.forwardNews(ctx, s)) // after the drill, which would else be called overdue
 	d.copyAfterRun(limited, d.dueFirst(s))
 }

@@ -30,7 +30,7 @@ func (l *laptop) check() { must(l.t, l.tell(l.t.Context(), l.state())) }
 
 func (l *laptop) run(result error) {
 	_, _ = l.book.Record(l.t.Context(), l.state(), Recording{
-		Counts: true, Work: func() error { return result }, Describe: error.Error, Tell: l.tell, Warn: func(err error) { l.t.Error(err) },
+		Counts: true, Work: func() error { return result }, Describe: plainFailure, Tell: l.tell, Warn: func(err error) { l.t.Error(err) },
 	})
 }
 
@@ -80,3 +80,5 @@ func TestOnlyARunThatIsNotMadeUpForIsSent(t *testing.T) {
 		})
 	}
 }
+
+func plainFailure(err error) Failure { return Failure{Text: err.Error()} }

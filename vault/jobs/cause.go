@@ -12,15 +12,15 @@ const (
 	CauseKilled  Cause = "killed"
 )
 
-// causeOf is empty for a success.
-func (r Recording) causeOf(failure error) Cause {
+// Failure is what the record of a run keeps of its error. Only the text is required.
+type Failure struct{ Text, DiskAdvice, ExitName string }
+
+func causeOf(failure error, exitName string) Cause {
 	switch {
 	case errors.Is(failure, ErrTimeout):
 		return CauseTimeout
 	case errors.Is(failure, ErrHook):
 		return CauseHook
-	case failure == nil, r.ExitName == nil:
-		return ""
 	}
-	return Cause(r.ExitName(failure))
+	return Cause(exitName)
 }

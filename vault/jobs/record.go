@@ -26,13 +26,10 @@ type Recording struct {
 	Counts   bool   // see State.ForRun
 	Await    func() // waits for the network, which alarms need too; may be nil
 	Work     func() error
-	Describe func(error) string                 // words a failure of Work
+	Describe func(error) Failure                // words a failure of Work
 	Tell     func(context.Context, State) error // sends the state's alarm, if it has a new one
 	Warn     func(error)                        // is told of what could not be stored or sent
 	Now      func() time.Time                   // time.Now if nil
-
-	DiskAdvice func(error) string // finds Runs.DiskAdvice for a failure of Work; may be nil
-	ExitName   func(error) string // names the exit code of a failure of Work; may be nil
 }
 
 // Record does the work as a run of a job, and returns the job's new state and the work's error. A failure is
@@ -67,14 +64,14 @@ func (b Book) Record(ctx context.Context, s State, r Recording) (State, error) {
 	failed := unlessPanic(r.Work)
 	s = b.withLogAt(s, now())
 	s.Unread = nil
-	run.runs.Cause = r.causeOf(failed)
+	run.runs.Cause = ""
 	run.runs.DiskAdvice = ""
-	if failed != nil && r.DiskAdvice != nil {
-		run.runs.DiskAdvice = Redact(r.DiskAdvice(failed))
-	}
 	switch {
 	case failed != nil:
-		s.Runs, err = run.End(s.Now, r.Describe(failed))
+		words := r.Describe(failed)
+		run.runs.Cause = causeOf(failed, words.ExitName)
+		run.runs.DiskAdvice = Redact(words.DiskAdvice)
+		s.Runs, err = run.End(s.Now, words.Text)
 	case r.Counts:
 		s.Runs, err = run.End(s.Now, "")
 	default:

@@ -1,11 +1,15 @@
 package jobs
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 
+	"holdfast/internal/notify"
 	"holdfast/internal/system/linkguard"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 )
 
@@ -23,6 +27,17 @@ func AlarmDir(file, home string) string {
 		return dir
 	}
 	return home
+}
+
+// AlarmShell runs the commands of a file's [notify] tables; without a file or a home, in the current folder.
+func AlarmShell(file, home string) notify.Shell {
+	return func(ctx context.Context, command string) *exec.Cmd {
+		c := shell.Command(ctx, command)
+		if file != "" && home != "" {
+			c.Dir = AlarmDir(file, home)
+		}
+		return c
+	}
 }
 
 func readTrusted(path string) ([]byte, error) {

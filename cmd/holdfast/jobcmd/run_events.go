@@ -7,10 +7,10 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/announce"
 	"holdfast/cmd/holdfast/exit"
+	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/health"
 	"holdfast/internal/ident"
-	"holdfast/internal/prose"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 )
@@ -25,10 +25,6 @@ func (runMessage) MessageType() string { return "job" }
 
 func (r jobRun) show(event jobrun.Event) {
 	switch e := event.(type) {
-	case jobrun.Warning:
-		r.showWarning(e)
-	case jobrun.Notice:
-		r.a.Say("%s", e.Text)
 	case jobrun.Began:
 		r.follow(e.Job)
 	case jobrun.Succeeded:
@@ -46,15 +42,9 @@ func (r jobRun) show(event jobrun.Event) {
 		r.a.Record(m)
 	case jobrun.Listed:
 		listJobs(r.a, e.States)
+	default:
+		thisstore.Show(r.a, e)
 	}
-}
-
-func (r jobRun) showWarning(w jobrun.Warning) {
-	if w.Err == nil {
-		r.a.WarnAs(w.Kind, "%s", w.Text)
-		return
-	}
-	r.a.WarnAs(w.Kind, "%s%v", prose.Mark(w.Text != "", w.Text+": "), w.Err)
 }
 
 // follow has the commands of a job send their warnings on its routes, and note what its keep rules cannot delete.

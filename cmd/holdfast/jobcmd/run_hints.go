@@ -104,8 +104,8 @@ func wholeHint(err error, hint remedy.Plan) remedy.Remedy {
 	return remedy.Stepf("%v%v", hint, more.Step.After("; ").OnlyIf(has))
 }
 
-// Explain gives the failure of a job's work its exit code and its hint.
-func (r jobRun) Explain(ctx context.Context, j jobs.Job, err error) error {
+// explain gives the failure of a job's work its exit code and its hint.
+func (r jobRun) explain(ctx context.Context, j jobs.Job, err error) error {
 	return exit.OfJob{Err: r.classify(ctx, j, err), Job: j.Name}
 }
 

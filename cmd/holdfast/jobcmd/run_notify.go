@@ -40,8 +40,8 @@ type jobEventMessage struct {
 
 func (jobEventMessage) MessageType() string { return "news" }
 
-// Alarm is a job's alarm, or without one its recovery.
-func (jobRun) Alarm(s jobs.State) notify.Message {
+// alarmOf is a job's alarm, or without one its recovery.
+func alarmOf(s jobs.State) notify.Message {
 	host := cli.Hostname()
 	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(s.Now), announce.JobMessageOf(s), unattended.OriginOf(s.Vault)}
 	if alarms := health.OfJobs([]jobs.State{s}); len(alarms) > 0 {
@@ -53,10 +53,14 @@ func (jobRun) Alarm(s jobs.State) notify.Message {
 	return m.Wrap(m.Kind, m.Open, m.Message, m)
 }
 
-// Describe returns failureText for the vault of a run.
-func (r jobRun) Describe(failed error) string {
-	store := r.a.Situation()
-	return r.a.Sprintf("%v", failureText(failed, store.Alone || store.Elsewhere))
+// describe words a failure for the vault of a run. It has disk advice if a faulty folder of the store is the cause.
+func (r jobRun) describe(failed error) jobs.Failure {
+	store, explained := r.a.Situation(), exit.Explain(failed)
+	words := jobs.Failure{Text: r.a.Sprintf("%v", failureText(failed, store.Alone || store.Elsewhere)), ExitName: explained.Exit.Name}
+	if errors.As(failed, new(diagnosis.FolderError)) && store.HasFault() {
+		words.DiskAdvice = r.a.Sprintf("%v", adviceText(failed, explained.Hint))
+	}
+	return words
 }
 
 // failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
@@ -102,18 +106,6 @@ func adviceText(failed error, hint remedy.Plan) remedy.Remedy {
 	isNeeded := subjectOf(exit.Explain(failed).Exit) != "" || isWorthAlarm(failed)
 	return wholeHint(failed, hint).After(health.FirstStep).OnlyIf(isNeeded)
 }
-
-// DiskAdvice returns adviceText for a failure that a faulty folder of the store has caused.
-func (r jobRun) DiskAdvice(failed error) string {
-	if !errors.As(failed, new(diagnosis.FolderError)) || !r.a.Situation().HasFault() {
-		return ""
-	}
-	return r.a.Sprintf("%v", adviceText(failed, exit.Explain(failed).Hint))
-}
-
-func (jobRun) ExitName(failed error) string { return exit.Explain(failed).Exit.Name }
-
-func (r jobRun) LacksNodes(failed error) bool { return r.a.Diagnosis().LacksNodes(failed) }
 
 // subjectOf says in the owner's words why a run has failed, where its error names only a step of a protocol.
 func subjectOf(k exit.Kind) string {

@@ -41,7 +41,7 @@ func TestTheHintOfAFailedJobNamesItsCommand(t *testing.T) {
 		"holdfast status says why; run holdfast run shop again, or holdfast doctor": exit.WithRemedy(errors.New("too few"), exit.Below, later),
 		"checkpoint 1a is kept, and holdfast run shop continues from it":            exit.Checkpointed{Err: poll.ErrNoQuorum, Last: "1a"},
 	} {
-		failed := jobRun{}.Explain(t.Context(), jobs.Job{Name: "shop"}, err)
+		failed := jobRun{}.explain(t.Context(), jobs.Job{Name: "shop"}, err)
 		for _, text := range []string{exit.Explain(failed).Hint.String(), failureText(failed, false).String()} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%q lacks %q", text, want)

@@ -23,7 +23,7 @@ func jobWork() jobcmd.Work {
 	}
 	return jobcmd.Work{
 		Backup: backupcmd.ForJob, CheckBackup: backupcmd.CheckJob, ReadRules: readRules, UpdateCopies: offsitecmd.Update,
-		RunWaitingDrill: watchcmd.RunWaitingDrill, ForwardNews: watchcmd.ForwardNews, ForwardEnds: watchcmd.ForwardEnds,
+		ForwardNews: watchcmd.ForwardNews, ForwardEnds: watchcmd.ForwardEnds,
 	}
 }
 

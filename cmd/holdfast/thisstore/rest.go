@@ -2,14 +2,12 @@ package thisstore
 
 import (
 	"context"
-	"time"
 
 	"holdfast/app/jobrun"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/cmd/holdfast/unattended"
-	"holdfast/node/ownstore"
+	"holdfast/internal/prose"
 	"holdfast/vault/jobs"
-	"holdfast/vault/local"
 )
 
 // This file holds when the store is left alone: after a stop, while a job has its disk unmounted, and while it sleeps.
@@ -27,41 +25,27 @@ func Stop(ctx context.Context, a *cli.App) error {
 	return store.Stop(ctx)
 }
 
-// Check is one look of a timer at a vault, which may be in this machine's store.
-type Check struct {
-	a     *cli.App
-	vault string
-	began time.Time
-
-	store         ownstore.Store
-	name, network string // empty if the vault is unknown
-}
-
-// BeginCheck is for the timer of a name. It touches no disk of the store.
-func BeginCheck(a *cli.App, timer, vault string) Check {
-	store, homeless := Of(a)
-	c, h := Check{a: a, vault: vault, began: time.Now(), store: store}, local.Home{Dir: store.Home}
-	name, unknown := h.Find(vault)
-	if homeless == nil && unknown == nil {
-		p, _ := h.Load(name)         // a damaged profile is in no store
-		first, _ := p.FirstCharter() // likewise
-		c.name, c.network = timer+"-"+p.Vault.String(), first.Network
+// Runner returns as much of a runner as waiting for a vault, and a timer's look at it, need.
+func Runner(a *cli.App) jobrun.Runner {
+	h, _ := cli.Home() // without one there is no store, and the command says why
+	store, _ := Of(a)  // likewise
+	return jobrun.Runner{
+		Home: h, Store: store, Options: a.Options(), Now: a.Clock, Program: a.Program, Output: a.Err,
+		UsesStore: isInUse, ReleaseStore: Release, Events: func(e jobrun.Event) { Show(a, e) },
 	}
-	return c
 }
 
-// SparesSleep reports whether the store sleeps, and need not wake for this look.
-func (c Check) SparesSleep(ctx context.Context) bool {
-	return c.name != "" && !isInUse(ctx) && c.store.SparesCheck(c.name, c.network)
-}
-
-// CanWait reports whether the look should be left out.
-func (c Check) CanWait(ctx context.Context) bool { return c.SparesSleep(ctx) || Rests(c.a, c.vault) }
-
-// Done records that the vault was seen, and that its news were passed on.
-func (c Check) Done() {
-	if c.name != "" {
-		c.store.NoteCheck(c.name, c.network, c.began)
+// Show prints a runner's notices and warnings.
+func Show(a *cli.App, event jobrun.Event) {
+	switch e := event.(type) {
+	case jobrun.Notice:
+		a.Say("%s", e.Text)
+	case jobrun.Warning:
+		if e.Err == nil {
+			a.WarnAs(e.Kind, "%s", e.Text)
+		} else {
+			a.WarnAs(e.Kind, "%s%v", prose.Mark(e.Text != "", e.Text+": "), e.Err)
+		}
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/notify"
-	"holdfast/internal/system/shell"
 	"holdfast/vault/jobs"
 )
 
@@ -47,13 +45,8 @@ func RouteArgs(t notify.Config) (args []string) {
 
 // ShellFor runs the commands of a file's [notify] tables; without a file, in the current folder.
 func ShellFor(file string) notify.Shell {
-	return func(ctx context.Context, command string) *exec.Cmd {
-		c := shell.Command(ctx, command)
-		if h, err := cli.Home(); file != "" && err == nil {
-			c.Dir = jobs.AlarmDir(file, h.Dir)
-		}
-		return c
-	}
+	h, _ := cli.Home() // without one it is empty
+	return jobs.AlarmShell(file, h.Dir)
 }
 
 // RoutesOf returns the command, webhook and mailboxes of a table.

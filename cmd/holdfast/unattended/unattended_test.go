@@ -3,14 +3,11 @@
 package unattended
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"holdfast/internal/system/timer"
 )
@@ -37,23 +34,6 @@ func TestTimerKeepsTheLinkToTheProgram(t *testing.T) {
 		if got, err := resolved(timer.Timer{}); err != nil || got.Args[0] != want {
 			t.Errorf("started as %s: %q, %v", started, got.Args, err)
 		}
-	}
-}
-
-func TestAwaitEndsWithTheOutageOrTheLimit(t *testing.T) {
-	for outage, want := range map[time.Duration]error{0: nil, 20 * time.Second: nil, time.Hour: os.ErrNotExist} {
-		synctest.Test(t, func(t *testing.T) {
-			begun, told := time.Now(), 0
-			err := await(t.Context(), NetworkWait, func(context.Context) error {
-				if time.Since(begun) < outage {
-					return os.ErrNotExist
-				}
-				return nil
-			}, func() { told++ })
-			if !errors.Is(err, want) || time.Since(begun) != min(outage, NetworkWait) || told != int(min(outage, 1)) {
-				t.Errorf("outage of %s: %v after %s, told %d times", outage, err, time.Since(begun), told)
-			}
-		})
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/guarding"
 	"holdfast/cmd/holdfast/progress"
 	"holdfast/cmd/holdfast/snaps"
+	"holdfast/cmd/holdfast/thisstore"
 	"holdfast/cmd/holdfast/unattended"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
@@ -245,7 +246,7 @@ func awaitNetwork(ctx context.Context, a *cli.App, d drill.Drill, limit time.Dur
 	}
 	due := d.Every == 0 || log.Due(d.Kind(d.Profile.Device), d.Every, d.Options.Now())
 	if log.Close(); due {
-		unattended.AwaitVault(ctx, a, lookup.Lookup{Vault: d.Profile.Vault, Bootstrap: d.Profile.Bootstrap}, limit)
+		thisstore.Runner(a).AwaitVault(ctx, lookup.Lookup{Vault: d.Profile.Vault, Bootstrap: d.Profile.Bootstrap}, limit)
 	}
 }
 

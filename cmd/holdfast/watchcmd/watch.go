@@ -66,8 +66,9 @@ func WatchCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			return watchEach(c.Context(), a, f, func(f WatchFlags) error {
-				check, byTimer := thisstore.BeginCheck(a, "watch", a.VaultRef()), f.once && f.wait > 0
-				if byTimer && check.CanWait(c.Context()) {
+				check, byTimer := thisstore.Runner(a).BeginCheck("watch", a.VaultRef()), f.once && f.wait > 0
+				canWait := func() bool { return check.SparesSleep(c.Context()) || thisstore.Rests(a, a.VaultRef()) }
+				if byTimer && canWait() {
 					return nil
 				}
 				w, err := newWatcher(a, f)
@@ -78,7 +79,7 @@ func WatchCommand(a *cli.App) *cobra.Command {
 					warnInterval(c.Context(), a, f)
 				}
 				if where, err := access.Lookup(a, f.Place); err == nil {
-					unattended.AwaitVault(c.Context(), a, where, f.wait)
+					thisstore.Runner(a).AwaitVault(c.Context(), where, f.wait)
 				}
 				err = w.run(c.Context(), f.once, f.every)
 				if byTimer && err == nil {

@@ -1,11 +1,10 @@
-package unattended
+package jobrun
 
 import (
 	"context"
 	"errors"
 	"time"
 
-	"holdfast/cmd/holdfast/cli"
 	"holdfast/health/situation"
 	"holdfast/internal/ident"
 	"holdfast/internal/pace"
@@ -23,30 +22,29 @@ const (
 
 // AwaitVault returns when a quorum of a vault's members answers, or at the limit. The caller goes on in either
 // case: its own failure says more, and a job's before hook may be what connects the machine. It takes no lock.
-func AwaitVault(ctx context.Context, a *cli.App, where lookup.Lookup, limit time.Duration) {
+func (r Runner) AwaitVault(ctx context.Context, where lookup.Lookup, limit time.Duration) {
 	if limit <= 0 {
 		return
 	}
-	where.Options = local.Options{Book: a.Options().Book}
-	h, _ := cli.Home() // without one there is no store
-	alone := situation.OfProfile(h, where.Vault.String()).Alone
+	where.Options = local.Options{Book: r.Options.Book}
+	alone := situation.OfProfile(r.Home, where.Vault.String()).Alone
 	err := await(ctx, limit, func(ctx context.Context) error { return askMembers(ctx, where) }, func() {
 		if alone {
-			a.Say("the store is not ready yet; waiting for its disks, at most %s", prose.FormatSpan(limit))
+			r.say("the store is not ready yet; waiting for its disks, at most %s", prose.FormatSpan(limit))
 			return
 		}
-		a.Say("the vault's members are not ready yet; waiting for the network, at most %s", prose.FormatSpan(limit))
+		r.say("the vault's members are not ready yet; waiting for the network, at most %s", prose.FormatSpan(limit))
 	})
 	if err != nil && ctx.Err() == nil && !alone {
-		a.Warn("the vault's members were not ready within %s: %v", prose.FormatSpan(limit), err)
+		r.warnOf("the vault's members were not ready within "+prose.FormatSpan(limit), err)
 	}
 }
 
-// Answers reports whether a quorum of a vault's members answers now. It takes no lock.
-func Answers(ctx context.Context, a *cli.App, where lookup.Lookup) bool {
+// answers reports whether a quorum of a vault's members answers now. It takes no lock.
+func (r Runner) answers(ctx context.Context, where lookup.Lookup) bool {
 	ctx, cancel := pace.Within(ctx, probeLimit)
 	defer cancel()
-	where.Options = local.Options{Book: a.Options().Book}
+	where.Options = local.Options{Book: r.Options.Book}
 	return askMembers(ctx, where) == nil
 }
 
