@@ -89,7 +89,7 @@ func (p *Plan) FindLogs(ctx context.Context, running func() []servers.Server) {
 // AssessLog finds out whether a site can keep a log, and notes that in it. It asks the server once, and changes nothing.
 func (r Run) AssessLog(ctx context.Context, l *Log, site LogSite) {
 	if !l.isInspected {
-		l.Refusal = r.ForLogs.AsTimer(func() (err error) {
+		l.Refusal = r.Commands.AsTimer(func() (err error) {
 			l.Facts, err = logsetup.Inspect(ctx, l.Server)
 			return err
 		})

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/app/backup/servers"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
@@ -175,17 +174,11 @@ type fakeCommands struct{ err error }
 
 func (f fakeCommands) Enrol(context.Context) error { return f.err }
 
-func (f fakeCommands) Routes(c notify.Config) []notify.Route {
-	return make([]notify.Route, len(c.Mail))
-}
-
 func (f fakeCommands) SendTest(context.Context, []notify.Route) error { return f.err }
 
 func (f fakeCommands) ChangeJob(context.Context, jobs.Job, Change) error { return f.err }
 
-func (f fakeCommands) TryDump(_ context.Context, s servers.Server) (servers.Server, error) {
-	return s, f.err
-}
+func (f fakeCommands) AsTimer(func() error) error { return f.err }
 
 // apply plans and applies the routes and the jobs, and returns the types of the events.
 func apply(t *testing.T, p *Plan, failure error) string {

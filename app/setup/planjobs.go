@@ -67,12 +67,12 @@ func (p *Plan) JobsNotify() bool {
 // CheckAdditions finds out early whether holdfast.toml can take the routes and the job that the request asks for.
 func (r Run) CheckAdditions() (err error) {
 	d := r.Draft
-	have := r.Commands.Routes(d.Notify.Config())
+	have := r.routesOf(d.Notify.Config())
 	isNew := func(wanted notify.Route) bool {
 		return !slices.ContainsFunc(have, func(route notify.Route) bool { return route.Name == wanted.Name })
 	}
 	switch {
-	case len(have) > 0 && slices.ContainsFunc(r.Commands.Routes(r.Tell), isNew):
+	case len(have) > 0 && slices.ContainsFunc(r.routesOf(r.Tell), isNew):
 		return refuse(OtherRoutes, fmt.Errorf("%s says already who is told", d.File))
 	case len(have) == 0 && r.Tell.HasRoute():
 		d, err = d.WithNotify(r.Tell)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"holdfast/app/backup/servers"
 	"holdfast/gateway"
 	"holdfast/internal/notify"
 	"holdfast/internal/prose"
@@ -19,20 +18,16 @@ import (
 type Commands interface {
 	// Enrol gives this machine full rights in the vault of the plan's Words.
 	Enrol(ctx context.Context) error
-	// Routes returns the routes of a configuration, as the jobs of the plan's file would use them.
-	Routes(c notify.Config) []notify.Route
 	// SendTest sends a test message.
 	SendTest(ctx context.Context, routes []notify.Route) error
 	// ChangeJob changes a job in its file, and its timer.
 	ChangeJob(ctx context.Context, j jobs.Job, c Change) error
-	// TryDump runs a server's dump as a timer would, and returns the server with the command that has worked.
-	TryDump(ctx context.Context, server servers.Server) (servers.Server, error)
+	// AsTimer runs try with the variables that a timer has.
+	AsTimer(try func() error) error
 }
 
 // LogCommands is the further work that a database's log needs.
 type LogCommands interface {
-	// AsTimer runs try with the variables that a timer has.
-	AsTimer(try func() error) error
 	// Gateway returns the configuration for tasks about the vault's buckets.
 	Gateway() (gateway.Config, error)
 	// HasGatewayService reports whether the vault's S3 gateway is installed on this machine.

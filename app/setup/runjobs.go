@@ -2,9 +2,11 @@ package setup
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 	"strconv"
 
+	"holdfast/app/backup/servers"
 	"holdfast/internal/notify"
 	"holdfast/recovery/settings"
 	"holdfast/vault/jobs"
@@ -16,7 +18,7 @@ func (r Run) Notify(ctx context.Context) error {
 	if !routes.HasRoute() {
 		routes, isNew = r.Tell, true
 	}
-	all := r.Commands.Routes(routes)
+	all := r.routesOf(routes)
 	switch {
 	case len(all) == 0 && r.JobsNotify():
 		r.Show(RoutesInJobs{})
@@ -42,6 +44,11 @@ func (r Run) Notify(ctx context.Context) error {
 	}
 	r.Show(RoutesTested{all})
 	return nil
+}
+
+// routesOf returns routes as the jobs of the plan's file would use them.
+func (r Run) routesOf(c notify.Config) []notify.Route {
+	return c.Routes(jobs.AlarmShell(r.Draft.File, r.Home.Dir))
 }
 
 // Jobs changes the jobs of the paths, and adds those for the other paths and for the dumps.
@@ -104,7 +111,7 @@ func (r Run) addDumps(ctx context.Context) error {
 			r.endNotesOf(server.Dir)
 			continue
 		}
-		tried, err := r.Commands.TryDump(ctx, server)
+		tried, err := r.tryDump(ctx, server)
 		if err != nil {
 			r.Show(DumpFailed{tried, err})
 			continue
@@ -118,6 +125,15 @@ func (r Run) addDumps(ctx context.Context) error {
 		r.Show(DumpAdded{j, tried})
 	}
 	return nil
+}
+
+// tryDump runs a server's dump as a timer would, and returns the server with the command that has worked.
+func (r Run) tryDump(ctx context.Context, server servers.Server) (servers.Server, error) {
+	err := r.Commands.AsTimer(func() (err error) {
+		server, err = server.Try(ctx, filepath.Dir(r.Draft.File))
+		return err
+	})
+	return server, err
 }
 
 // endNotesOf ends the jobs' notes that the server in a folder has no dump.

@@ -55,7 +55,7 @@ func (r Run) startLog(ctx context.Context, l *Log) error {
 			return err
 		}
 	}
-	if err := r.ForLogs.AsTimer(func() error { return l.Facts.Prepare(ctx) }); err != nil {
+	if err := r.Commands.AsTimer(func() error { return l.Facts.Prepare(ctx) }); err != nil {
 		return err
 	}
 	r.Show(ServerPrepared{l})
@@ -173,7 +173,7 @@ func (r Run) baseJob(ctx context.Context, l *Log, dump jobs.Job) (jobs.NewJob, e
 		j.Command, j.StdinName = l.Server.BaseCommand(), j.Name+".tar"
 		return j, nil
 	}
-	tried, err := r.Commands.TryDump(ctx, l.Server)
+	tried, err := r.tryDump(ctx, l.Server)
 	j.Command, j.StdinName = append(slices.Clone(tried.Command), jobs.BaseFlags), j.Name+".sql"
 	return j, err
 }

@@ -3,7 +3,6 @@ package setupcmd
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"strings"
 
 	"holdfast/app/backup/servers"
@@ -50,11 +49,6 @@ func (s commands) Enrol(ctx context.Context) error {
 	return access.WithBootstrapHint(err)
 }
 
-// Routes gives a command the shell that the jobs of the file have.
-func (s commands) Routes(c notify.Config) []notify.Route {
-	return c.Routes(unattended.ShellFor(s.plan.Draft.File))
-}
-
 // SendTest is holdfast config check --notify.
 func (s commands) SendTest(ctx context.Context, routes []notify.Route) error {
 	return unattended.SendTest(ctx, s.session.part(), routes, unattended.TestMessage(s.plan.ID.String(), ""))
@@ -66,15 +60,6 @@ func (s commands) ChangeJob(ctx context.Context, j jobs.Job, change setup.Change
 	a.Vault = "" // the job names its own
 	timers := unattended.Flags{Scheduler: s.session.timers.Scheduler, User: s.session.timers.User, Wait: unattended.NetworkWait}
 	return s.session.work.ChangeJob(ctx, a, j, change, timers)
-}
-
-// TryDump runs the dump without this shell's own variables.
-func (s commands) TryDump(ctx context.Context, server servers.Server) (servers.Server, error) {
-	err := unattended.AsTimer(func() (err error) {
-		server, err = server.Try(ctx, filepath.Dir(s.plan.Draft.File))
-		return err
-	})
-	return server, err
 }
 
 // narrator words the events of a setup.Run.
