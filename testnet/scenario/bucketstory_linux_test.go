@@ -40,13 +40,20 @@ type bucketStory struct {
 	noise *rand.ChaCha8
 }
 
-func tellBucketStory(t *testing.T, dir string) {
+// newBucketStory starts a network with a vault.
+func newBucketStory(t *testing.T, dir string) *bucketStory {
 	s := &bucketStory{t: t, dir: dir, files: map[string][]byte{}, noise: rand.NewChaCha8([32]byte{40})}
 	var err error
 	s.net, err = testnet.InProcess(t.Context(), testnet.Config{Dir: filepath.Join(dir, "net"), Nodes: 4, Operators: 4})
 	must(t, err)
-	defer func() { must(t, s.net.Down(context.Background())) }()
+	t.Cleanup(func() { must(t, s.net.Down(context.Background())) })
 	s.create()
+	return s
+}
+
+func tellBucketStory(t *testing.T, dir string) {
+	s := newBucketStory(t, dir)
+	defer func() { must(t, s.net.Down(context.Background())) }()
 	s.open("office", tablestore.Config{})
 	s.firstWrites()
 	s.mark("first")

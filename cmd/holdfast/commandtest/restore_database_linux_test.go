@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -170,6 +171,7 @@ func TestADatabaseComesBackFromEverySource(t *testing.T) {
 		s.restores(exit.Done, all, source...)
 		s.restores(exit.Done, "ab", append(source[:len(source):len(source)], at...)...)
 		s.namesTheDatabaseFirst(source, end)
+		s.restoresAllOfOneTime(source, at)
 	}
 
 	s.On("nodes")
@@ -191,6 +193,20 @@ func (s *logShop) namesTheDatabaseFirst(source []string, last time.Time) {
 	}
 	if bases, _ := filepath.Glob(filepath.Join(target, "*", "idle.tar")); len(bases) > 0 {
 		s.Error("a recovery has fetched a physical base")
+	}
+}
+
+// restoresAllOfOneTime wants the database beside the files, and no rewind of its log.
+func (s *logShop) restoresAllOfOneTime(source, at []string) {
+	s.Helper()
+	target := s.TempDir()
+	_, errs := s.Run(0, slices.Concat(source, at, []string{"--target", target})...)
+	if got := s.Read(filepath.Join(target, "database-orders", "log", binlog)); got != "ab" {
+		s.Errorf("%v has restored the log %q", source, got)
+	}
+	s.Has(errs, "mariadb-binlog --no-defaults --start-position=0", "holdfast setup")
+	if strings.Contains(errs, dblog.Bucket("orders")) {
+		s.Errorf("%v names the log's bucket:\n%s", source, errs)
 	}
 }
 
