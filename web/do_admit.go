@@ -45,7 +45,7 @@ func sayWaiting(w admission.Waiting) phrase {
 	names := operatorNames(w.Missing)
 	switch w.Purpose {
 	case admission.ToChangeZone:
-		return say("admission_zone", "name", w.Server.Name, "zone", w.Server.Zone, "names", names)
+		return say("admission_zone", "name", w.Server.Name, "place", w.Server.Zone, "names", names)
 	case admission.ToVote:
 		return say("admission_vote", "name", w.Server.Name, "names", names)
 	default:
@@ -72,7 +72,7 @@ func admitForm(o *order) form {
 			fingerprint := w.Server.Fingerprint()
 			servers.Options = append(servers.Options, option{
 				Value: w.Server.Node.String() + " " + fingerprint, Label: say("as_is", "text", w.Server.Name),
-				About: say("admit_fingerprint", "fingerprint", fingerprint, "zone", w.Server.Zone),
+				About: say("admit_fingerprint", "fingerprint", fingerprint, "place", w.Server.Zone),
 			})
 		}
 	}
@@ -108,7 +108,7 @@ func unadmitForm(o *order) form {
 	servers := input{Kind: inputOne, Name: "server", Label: say("admit_server")}
 	for _, a := range book.Admitted {
 		servers.Options = append(servers.Options, option{
-			Value: a.Operator.String(), Label: say("as_is", "text", a.Name), About: say("admit_fingerprint", "fingerprint", a.Fingerprint(), "zone", a.Zone),
+			Value: a.Operator.String(), Label: say("as_is", "text", a.Name), About: say("admit_fingerprint", "fingerprint", a.Fingerprint(), "place", a.Zone),
 		})
 	}
 	return form{Fields: []input{servers}}
