@@ -148,7 +148,7 @@ func (s *Session) Position(ctx context.Context) (dblog.Position, error) {
 	if s.server.Product == dblog.PostgreSQL {
 		return s.flushedLSN(ctx)
 	}
-	rows, err := s.Rows(ctx, s.BinlogStatus())
+	rows, err := s.Rows(ctx, s.binlogStatus())
 	if err != nil {
 		return dblog.Position{}, err
 	}
@@ -166,8 +166,8 @@ func (s *Session) Position(ctx context.Context) (dblog.Position, error) {
 	return p, s.server.CheckPosition(p)
 }
 
-// BinlogStatus returns the statement that prints the position and the filters of a binary log. MySQL has renamed it in 8.2.
-func (s *Session) BinlogStatus() string {
+// binlogStatus returns the statement that prints the position and the filters of a binary log. MySQL has renamed it in 8.2.
+func (s *Session) binlogStatus() string {
 	isOlder := strings.HasPrefix(s.server.Major, "5.") || s.server.Major == "8.0" || s.server.Major == "8.1"
 	if isOlder || s.server.Product == dblog.MariaDB {
 		return "show master status"

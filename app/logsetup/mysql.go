@@ -2,6 +2,7 @@ package logsetup
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/app/dbsession"
 	"holdfast/internal/prose"
 	"holdfast/snapshot/dblog"
 )
@@ -18,7 +20,7 @@ import (
 const leastExpiry = time.Hour
 
 const (
-	askVariables = `show global variables where variable_name in ('log_bin', 'log_bin_basename', 'binlog_encryption', 'encrypt_binlog',
+	askVariables = `show global variables where variable_name in ('log_bin', 'log_bin_basename',
 	'binlog_expire_logs_seconds', 'expire_logs_days', 'binlog_expire_logs_auto_purge')`
 	askWithoutTransactions = `select concat(t.table_schema, '.', t.table_name) from information_schema.tables t
 	join information_schema.engines e on e.engine = t.engine
@@ -33,10 +35,12 @@ func (in *inspection) mySQL(ctx context.Context) error {
 		return err
 	case has["log_bin"] != "ON":
 		return in.refuseWithoutLog()
-	case has["binlog_encryption"] == "ON", has["encrypt_binlog"] == "ON":
-		return refuse("its binary log is encrypted, so no other server could replay it", "")
 	}
-	if err := in.checkUnfiltered(ctx); err != nil {
+	err = in.session.CheckLog(ctx)
+	if errors.Is(err, dbsession.ErrUnfit) {
+		return refuse(err.Error(), "")
+	}
+	if err != nil {
 		return err
 	}
 	if err := in.findFolder(ctx, path.Dir(has["log_bin_basename"])); err != nil {
@@ -71,22 +75,6 @@ func (in *inspection) refuseWithoutLog() error {
 		next = "Give the container an option file with these lines, restart it, and run setup again:"
 	}
 	return refuse("it writes no binary log", next, "[mysqld]", "log_bin = binlog", in.expirySetting())
-}
-
-// checkUnfiltered reads the columns that follow the log's position: the databases that it has, and those that it lacks.
-func (in *inspection) checkUnfiltered(ctx context.Context) error {
-	const firstFilter, endOfFilters = 2, 4
-	rows, err := in.session.Rows(ctx, in.session.BinlogStatus())
-	if err != nil {
-		return err
-	}
-	isFiltered := func(row []string) bool {
-		return len(row) >= endOfFilters && strings.Join(row[firstFilter:endOfFilters], "") != ""
-	}
-	if slices.ContainsFunc(rows, isFiltered) {
-		return refuse("its binary log leaves out some databases", "Remove binlog_do_db and binlog_ignore_db from its options, restart it, and run setup again.")
-	}
-	return nil
 }
 
 func (in *inspection) noteExpiry(has map[string]string) {

@@ -50,7 +50,8 @@ func (b backoff) waitError() error {
 	if b.Error != "" {
 		return fmt.Errorf("no second can be restored without a new base, which is tried again at %s: %s", next, b.Error)
 	}
-	return fmt.Errorf("no second can be restored without a new base, which is made at %s, or when the job runs", next)
+	return fmt.Errorf("no second can be restored without a new base, which is made at %s, or when the job runs; "+
+		"the log breaks if the server deletes it too soon, as PostgreSQL does without wal_keep_size", next)
 }
 
 func (f *follower) makeBases(ctx context.Context) {

@@ -45,6 +45,7 @@ type session interface {
 	Server() dblog.Server
 	IsStandby() bool
 	PageSize() int64
+	CheckLog(context.Context) error
 	Position(context.Context) (dblog.Position, error)
 	SwitchFile(context.Context) (dblog.Position, error)
 	Close() error

@@ -255,3 +255,18 @@ func TestStaleFolderIsNotSent(t *testing.T) {
 		}
 	})
 }
+
+// What the server has done meanwhile is not in its log, so the old base is of no use afterwards.
+func TestUnfitServerBreaksTheChain(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.server.do(func() { w.server.isUnfit = true })
+		w.pass(2 * time.Minute)
+		w.wantError("cannot restore")
+		w.server.do(func() { w.server.isUnfit = false })
+		w.pass(time.Minute)
+		w.wantError("")
+		if base := w.newest().Base.Snapshot; base != "base2" {
+			t.Errorf("the records name %s", base)
+		}
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/app/dbsession"
 	"holdfast/snapshot/dblog"
 )
 
@@ -45,6 +46,12 @@ func (f *follower) followSession(ctx context.Context) (isStandby bool, _ error) 
 	f.setServer(s)
 	if s.IsStandby() {
 		return true, nil
+	}
+	if err := s.CheckLog(ctx); err != nil {
+		if errors.Is(err, dbsession.ErrUnfit) {
+			f.beginChain(nil)
+		}
+		return false, err
 	}
 	var late *answer
 	began := time.Now()
@@ -154,6 +161,7 @@ func (c *chain) checkGoesOn(files logFiles, at dblog.Position) error {
 	return files.checkClosed(c.newest, at)
 }
 
+// beginChain with nil only ends the present chain.
 func (f *follower) beginChain(c *chain) *chain {
 	f.mu.Lock()
 	f.chain = c

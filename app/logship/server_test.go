@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"holdfast/app/dbsession"
 	"holdfast/snapshot/dblog"
 )
 
@@ -49,6 +50,7 @@ type fakeServer struct {
 	starts    int // a session ends when this changes
 	isDown    bool
 	isStandby bool
+	isUnfit   bool
 	// asked is called for each position that is told.
 	asked func(state)
 }
@@ -216,6 +218,15 @@ func (f fakeSession) Server() dblog.Server { return f.server }
 func (f fakeSession) IsStandby() bool      { return f.isStandby }
 func (f fakeSession) PageSize() int64      { return testPage }
 func (f fakeSession) Close() error         { return nil }
+
+func (f fakeSession) CheckLog(context.Context) (err error) {
+	f.s.do(func() {
+		if f.s.isUnfit {
+			err = dbsession.ErrUnfit
+		}
+	})
+	return err
+}
 
 func (f fakeSession) Position(context.Context) (dblog.Position, error) {
 	f.s.mu.Lock()

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"holdfast/snapshot/dblog"
 )
 
 func keyWith(t *testing.T, name string, rights ...string) Key {
@@ -89,5 +91,17 @@ func TestSetRefuses(t *testing.T) {
 	_, idIsName := s.ByName("ID1")
 	if _, nameIsID := s.Secret("shop"); nameIsID || idIsName {
 		t.Error("names and IDs are confused")
+	}
+}
+
+func TestOnlyANamedRightReachesALog(t *testing.T) {
+	log := Bucket{Name: dblog.Bucket("postgresql")}
+	application := keyWith(t, "shop", "all")
+	application.CreateBuckets = true
+	if application.Sees(log) || application.Allows(Read, log, "a") || application.Allows(Write, log, "a") {
+		t.Error("a key for all buckets reaches a database's log")
+	}
+	if named := keyWith(t, "postgresql", "write:"+log.Name); !named.Allows(Write, log, "a") {
+		t.Error("the log's own key cannot write")
 	}
 }

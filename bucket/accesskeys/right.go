@@ -122,4 +122,15 @@ func (r Right) String() string {
 	return r.Actions.String() + ":" + place
 }
 
-func (r Right) inBucket(name string) bool { return r.Bucket == "" || r.Bucket == name }
+// logBuckets begins the names of the buckets that have the logs of databases; see package dblog.
+const logBuckets = "holdfast-log-"
+
+// inBucket keeps an application's key for all buckets from a log, which has every changed row of a database.
+//
+// SPEC: Only a right that names such a bucket reaches it.
+func (r Right) inBucket(name string) bool {
+	if r.Bucket == "" {
+		return !strings.HasPrefix(name, logBuckets)
+	}
+	return r.Bucket == name
+}

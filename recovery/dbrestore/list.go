@@ -1,6 +1,7 @@
 package dbrestore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -27,8 +28,8 @@ type Database struct {
 
 // List returns the databases that have a base, by name, and of each the machine with the newest seconds first.
 // A database without any second is listed once, without a host. In a vault without bases it reads nothing of the buckets.
-// With an error it returns what it has found.
-func (s *Source) List(ctx context.Context) (all []Database, _ error) {
+// It goes on after a database that fails, and returns the first error with what it has found.
+func (s *Source) List(ctx context.Context) (all []Database, failed error) {
 	bases, err := s.bases(ctx)
 	if err != nil {
 		return nil, err
@@ -36,14 +37,20 @@ func (s *Source) List(ctx context.Context) (all []Database, _ error) {
 	for _, name := range slices.Sorted(maps.Keys(bases)) {
 		found, err := s.list(ctx, name, bases[name])
 		all = append(all, found...)
-		if err != nil && !errors.Is(err, dblog.ErrNoMark) {
-			return all, err
-		}
-		if len(found) == 0 {
+		switch {
+		case err != nil && !errors.Is(err, dblog.ErrNoMark):
+			failed = cmp.Or(failed, err)
+		case len(found) == 0:
 			all = append(all, Database{Name: name})
 		}
 	}
-	return all, nil
+	return all, failed
+}
+
+// Names returns the databases that have a base. It reads nothing of the buckets.
+func (s *Source) Names(ctx context.Context) ([]string, error) {
+	bases, err := s.bases(ctx)
+	return slices.Sorted(maps.Keys(bases)), err
 }
 
 // list begins with the oldest base whose log has not expired.

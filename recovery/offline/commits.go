@@ -8,6 +8,7 @@ import (
 
 	"holdfast/bucket/tablestore"
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/snapshot"
 	"holdfast/vault/object"
@@ -107,7 +108,10 @@ func (c commits) Manifest(_ context.Context, id ident.CID) ([]byte, error) {
 	parsed, err := ledger.ParseSnapshotBody(body)
 	if e != nil && err == nil {
 		info, _, err := c.v.unseal(parsed.Sealed, e.Lane)
-		return info.Manifest, err
+		if err != nil { // a stolen key can make any commit, and it must not keep the earlier ones from being read
+			return nil, fmt.Errorf("%w: %w", wire.ErrMalformed, err)
+		}
+		return info.Manifest, nil
 	}
 	if i := slices.IndexFunc(c.used, func(s Snapshot) bool { return s.Link.CID == id && s.Open }); i >= 0 {
 		return c.used[i].Info.Manifest, nil

@@ -2,7 +2,6 @@ package dblog
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +9,6 @@ import (
 
 	"holdfast/internal/errkind"
 	"holdfast/internal/visible"
-	"holdfast/internal/wire"
 )
 
 const (
@@ -105,9 +103,6 @@ func (f finder) point(ctx context.Context, m marked, second int64) (_ Point, isR
 		return Point{}, false, fmt.Errorf("read the record %s: %w", m.Key, err)
 	}
 	r, invalid := Decode(m.Key, body)
-	if errors.Is(invalid, wire.ErrVersion) {
-		return Point{}, false, fmt.Errorf("the record %s needs a later release of holdfast: %w", m.Key, invalid)
-	}
 	isRecord = invalid == nil
 	if !isRecord {
 		return Point{}, false, nil

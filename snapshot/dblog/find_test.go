@@ -1,6 +1,7 @@
 package dblog_test
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -23,6 +24,8 @@ func TestFind(t *testing.T) {
 	rogue.sendAt(5, 25, 301)    // known seconds, and some of the gap
 	rogue.sendAt(307, 308, 302) // the future
 	a.Put("notes.txt", []byte("no record"), second(303))
+	later := rogue.encode(rogue.record(60, 64))
+	a.Put(later.Key, bytes.Replace(later.Body, []byte("\x61v\x01"), []byte("\x61v\x02"), 1), second(303))
 
 	for _, c := range []struct {
 		name         string

@@ -32,7 +32,7 @@ func (p *plan) findLoads() {
 			p.dumps[i].product = dump.Product
 			step.Text, step.Command = "Start a new, empty "+dump.Product+" server, and load its dump:", loadCommand(dump, d.restored)
 		}
-		if generated && p.incident.hasRestored(d.host, dump.Product) { // its log has more
+		if generated && p.isOutdone(d, dump.Product) {
 			continue
 		}
 		p.steps = append(p.steps, p.amongOthers(step, d, restored))

@@ -2,7 +2,6 @@ package recovercmd
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"holdfast/app/messages"
@@ -50,24 +49,31 @@ func (p *plan) restoreDatabases(ctx context.Context, src restoring.DatabaseSourc
 	if !p.isIncident() {
 		return
 	}
-	f := p.flags.restore.Filter(src.Now)
-	p.incident.at = f.At
-	if len(p.steps) == 0 { // the vault has no log
-		return
-	}
-	p.incident.databases, p.incident.failed = src.RestoreAll(ctx, p.App, f, p.flags.restore.Options.Target)
+	p.incident.at = p.flags.restore.Filter(src.Now).At
+	q := dblog.Query{At: p.incident.at, Host: p.flags.restore.Database.Host}
+	p.incident.databases, p.incident.failed = src.RestoreAll(ctx, p.App, q, p.flags.restore.Options.Target)
 	p.steps = nil
 	for _, d := range p.incident.databases {
 		p.steps = append(p.steps, d.Step)
 	}
 }
 
-// hasRestored reports whether a log has given a host's only server of a dump's product.
-func (in incident) hasRestored(host, product string) bool {
-	return slices.ContainsFunc(in.databases, func(d restoring.RestoredDatabase) bool {
-		isSameProduct := (d.Server.Product == dblog.PostgreSQL) == (product == settings.PostgreSQL)
-		return d.Exact && d.Host == host && isSameProduct
-	})
+// isOutdone reports whether logs have given as many servers of a dump's host and product as there are dumps of them.
+func (p *plan) isOutdone(dump source, product string) bool {
+	servers := 0
+	for _, d := range p.incident.databases {
+		isSameProduct := (d.Product == dblog.PostgreSQL) == (product == settings.PostgreSQL)
+		if d.Exact && d.Host == dump.host && isSameProduct {
+			servers++
+		}
+	}
+	dumps := 0
+	for _, other := range p.dumps {
+		if kind, generated := dumpOf(other, p.machines); generated && other.host == dump.host && kind.Product == product {
+			dumps++
+		}
+	}
+	return servers >= dumps
 }
 
 // planBuckets adds the steps of a recovery from disks or a copy, which can rewind nothing.

@@ -3,75 +3,78 @@ package restoring
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"holdfast/app/messages"
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/typed"
-	"holdfast/recovery/dbrestore"
-	"holdfast/vault/catalog"
+	"holdfast/snapshot/dblog"
 )
 
 // RestoredDatabase is a database whose folder is written.
 type RestoredDatabase struct {
-	dbrestore.Database
-	Exact bool              // it has reached the chosen second
-	Step  messages.NextStep // makes a running server of it
+	Host    string
+	Product dblog.Product
+	Exact   bool              // it has reached the chosen second
+	Step    messages.NextStep // makes a running server of it
 }
 
-// RestoreAll restores each database of a filter's hosts that has a second up to its time, into a new folder below a
-// target. It goes on after a failure, and returns the first.
-func (src DatabaseSource) RestoreAll(ctx context.Context, a *cli.App, f catalog.Filter, target string) (done []RestoredDatabase, first error) {
-	all, _ := src.List(ctx) // Tell has warned of that
-	all = slices.DeleteFunc(slices.Clone(all), func(d dbrestore.Database) bool {
-		return len(f.Hosts) > 0 && !typed.HasName(f.Hosts, d.Host)
-	})
-	flags := DatabaseFlags{}
-	if f.At.Before(src.Now) { // a date means the end of its day
-		flags.At = typed.FormatTime(f.At)
+// RestoreAll restores each database that has a second up to a time, into a new folder below a target. The host may be
+// empty. It goes on after a failure, and returns the first.
+//
+// The first record of a second decides whose log is taken. The listed spans do not, since later records can claim any.
+func (src DatabaseSource) RestoreAll(ctx context.Context, a *cli.App, q dblog.Query, target string) (done []RestoredDatabase, first error) {
+	names, err := src.Names(ctx)
+	if err != nil {
+		return nil, err
 	}
-	for _, d := range all {
-		hasMore := func(other dbrestore.Database) bool {
-			return other.Name == d.Name && reach(other, f.At).After(reach(d, f.At))
-		}
-		if slices.ContainsFunc(all, hasMore) { // the machine before or after it
-			continue
-		}
-		if reach(d, f.At).IsZero() {
-			a.WarnAs(messages.WarnNotRestored, "the log of database %s has no second up to that time; only its dump may have it", d.Name)
-			continue
-		}
-		restored := RestoredDatabase{Database: d}
-		src.keep = func(step messages.NextStep) { restored.Step = step }
-		flags.Name = d.Name
-		flags.Host = d.Host
-		flags.Target = unusedFolder(filepath.Join(target, "database-"+d.Name))
-		err := src.RestoreDatabase(ctx, a, flags)
-		if err != nil && ctx.Err() == nil {
-			a.Warn("database %s: %v", d.Name, err)
-		}
-		first = cmp.Or(first, err)
-		restored.Exact = err == nil
-		if restored.Step.Kind != "" {
-			done = append(done, restored)
+	if q.At.After(src.Now) { // a date means the end of its day
+		q.At = time.Time{}
+	}
+	for _, name := range names {
+		for _, host := range src.hostsOf(ctx, name, q) {
+			d, err := src.restoreBelow(ctx, a, name, dblog.Query{At: q.At, Host: host}, target)
+			if err != nil && ctx.Err() == nil {
+				a.WarnAs(messages.WarnNotRestored, "database %s: %v", name, err)
+			}
+			first = cmp.Or(first, err)
+			if d.Step.Kind != "" {
+				done = append(done, d)
+			}
 		}
 	}
 	return done, first
 }
 
-// reach returns a database's last second up to a time, or zero.
-func reach(d dbrestore.Database, at time.Time) (last time.Time) {
-	at = at.Truncate(time.Second)
-	for _, span := range d.Spans {
-		switch {
-		case span.From.After(at):
-		case span.To.After(at):
-			return at
-		default:
-			last = span.To
-		}
+// hostsOf returns the query's host, unless several were sending a database's log at its time.
+func (src DatabaseSource) hostsOf(ctx context.Context, name string, q dblog.Query) []string {
+	_, err := src.Choose(ctx, name, q)
+	if several, is := errors.AsType[*dblog.HostsError](err); is {
+		return several.Hosts
 	}
-	return last
+	return []string{q.Host}
+}
+
+func (src DatabaseSource) restoreBelow(ctx context.Context, a *cli.App, name string, q dblog.Query, target string) (d RestoredDatabase, _ error) {
+	c, err := src.Choose(ctx, name, q)
+	if errors.Is(err, dblog.ErrNoMark) && src.Doubt() == nil {
+		if q.Host == "" { // otherwise it is another machine's
+			a.WarnAs(messages.WarnNotRestored, "the log of database %s has no second up to that time; only a dump may have it", name)
+		}
+		return d, nil
+	}
+	if err != nil {
+		return d, err
+	}
+	flags := DatabaseFlags{Name: name, Host: q.Host, Target: unusedFolder(filepath.Join(target, "database-"+name))}
+	if !q.At.IsZero() {
+		flags.At = typed.FormatTime(q.At)
+	}
+	d = RestoredDatabase{Host: c.Host, Product: c.Server.Product}
+	src.keep = func(step messages.NextStep) { d.Step = step }
+	err = src.RestoreDatabase(ctx, a, flags)
+	d.Exact = err == nil
+	return d, err
 }

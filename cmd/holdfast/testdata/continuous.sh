@@ -169,6 +169,9 @@ turn_on_later() {
 		restart "${advised[@]}" --binlog-ignore-db=shop
 		refuses 'leaves out some databases' shop ${again#holdfast } --scheduler cron
 		restart "${advised[@]}"
+		sql "change master to master_host = '127.0.0.1', master_port = 1"
+		refuses 'add log_slave_updates' shop ${again#holdfast } --scheduler cron
+		sql 'reset slave all'
 	fi
 	if [ "$product.$place" = postgresql.host ]; then
 		restart --wal_level=minimal --max_wal_senders=0

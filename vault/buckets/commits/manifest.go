@@ -23,9 +23,18 @@ func (l *Ledger) Manifest(ctx context.Context, entry ident.CID) ([]byte, error) 
 	defer l.using.Unlock()
 	snap, err := l.open(ctx, entry)
 	if err != nil {
-		return nil, fmt.Errorf("read the manifest of commit %.8s: %w", entry.Hex(), err)
+		return nil, fmt.Errorf("read the manifest of commit %.8s: %w", entry.Hex(), asGarbage(err))
 	}
 	return snap.Manifest, nil
+}
+
+// asGarbage adds wire.ErrMalformed to the error of a commit whose own content is at fault. The nodes cannot look into
+// a commit, so a stolen key can make any, and it must not keep the earlier ones from being read.
+func asGarbage(err error) error {
+	if errors.Is(err, wire.ErrVersion) || errors.Is(err, snapshot.ErrSnapshot) || errors.Is(err, seal.ErrTooLarge) {
+		return fmt.Errorf("%w: %w", wire.ErrMalformed, err)
+	}
+	return err
 }
 
 func (l *Ledger) open(ctx context.Context, entry ident.CID) (snapshot.Snapshot, error) {
