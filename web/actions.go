@@ -42,6 +42,7 @@ func actions() []action {
 		{Name: "undo", Tab: "deletions", Template: "request", Form: requestForm, Do: undoDeletion},
 		{Name: "acknowledge", Tab: "deletions", Preview: previewNews, Do: acknowledgeNews},
 		{Name: "seen", Tab: "overview", Preview: previewNews, Do: acknowledgeNews},
+		{Name: "set-back", Tab: "snapshots", Form: setBackForm, Do: setBack},
 		{Name: "accept-loss", Tab: "overview", Form: lossForm, Do: acceptLoss},
 	})
 }

@@ -60,6 +60,9 @@ func lossRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
 	} else if l.Bucket != "" {
 		back = v.doURL("rewind", "bucket", l.Bucket, "to", l.Before.Format(time.RFC3339))
 	}
+	if l.Bucket == "" {
+		row.Buttons = append(machineButtons(v, f, l.Host), row.Buttons...)
+	}
 	row.Buttons = append([]link{{URL: back, Text: say("sudden_back")}}, row.Buttons...)
 	return []concern{row}
 }

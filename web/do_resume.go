@@ -81,6 +81,7 @@ func previewResumption(ctx context.Context, o *order) (report, error) {
 			r.Points = append(r.Points, say("resume_keeps", "name", d.Label))
 		}
 	}
+	r.Points = append(r.Points, say("resume_rights"))
 	if f.Unguarded {
 		r.Points = append(r.Points, say("resume_guards"))
 	}

@@ -14,6 +14,7 @@ import (
 	"holdfast/app/messages"
 	"holdfast/internal/fan"
 	"holdfast/internal/system/linkguard"
+	"holdfast/internal/typed"
 	"holdfast/p2p/network/invitation"
 	"holdfast/vault/guardian"
 )
@@ -112,7 +113,8 @@ func (s *Server) addHelper(w http.ResponseWriter, r *http.Request) {
 
 // recoverByKit gives the words to the command on its standard input.
 func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
-	target, kit, file, place := typedPlace(field(r, "target")), r.PostFormValue("kit"), typedPlace(field(r, "file")), typedPlace(field(r, "place"))
+	wish := s.wishOf(r)
+	kit, file, place := r.PostFormValue("kit"), typedPlace(field(r, "file")), typedPlace(field(r, "place"))
 	disks := pathsIn(r.PostFormValue("disks"))
 	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
 		args := []string{"--phrase-file=-"}
@@ -136,7 +138,7 @@ func (s *Server) recoverByKit(w http.ResponseWriter, r *http.Request) {
 		case place != "":
 			args = append(args, "--pointer="+place)
 		}
-		return s.recoverInto(t, target, kit, args), nil
+		return s.recoverInto(t, wish, kit, args), nil
 	})
 }
 
@@ -148,7 +150,7 @@ func isAddressLine(text string) bool {
 
 // recoverByGuardians gives the lines to the command in private files.
 func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
-	target := typedPlace(field(r, "target"))
+	wish := s.wishOf(r)
 	s.act(w, r, taskKey{kind: "recover"}, say("recover_working"), func(_ context.Context, t *task) (concern, error) {
 		dir, err := linkguard.MkdirTemp("", "holdfast-lines-")
 		if err != nil {
@@ -166,11 +168,31 @@ func (s *Server) recoverByGuardians(w http.ResponseWriter, r *http.Request) {
 		if len(args) == 0 {
 			return refusal(say("exit_shares")), nil
 		}
-		return s.recoverInto(t, target, "", args), nil
+		return s.recoverInto(t, wish, "", args), nil
 	})
 }
 
-func (s *Server) recoverInto(t *task, target, input string, args []string) concern {
+// recoveryWish is what both forms of a recovery ask for.
+type recoveryWish struct {
+	target string
+	at     string // empty for the newest state
+}
+
+// wishOf turns a duration into a time, since it would mean a later one in the next command.
+func (s *Server) wishOf(r *http.Request) recoveryWish {
+	wish := recoveryWish{target: typedPlace(field(r, "target")), at: strings.TrimSpace(field(r, "at"))}
+	if ago, err := typed.ParseDuration(wish.at, typed.Refused); err == nil && wish.at != "" {
+		wish.at = fieldTime(s.now().Add(-ago))
+	}
+	return wish
+}
+
+func (s *Server) recoverInto(t *task, wish recoveryWish, input string, args []string) concern {
+	target := wish.target
+	isIncident := wish.at != ""
+	if isIncident {
+		args = append(args, "--at="+wish.at)
+	}
 	t.fields = recoverFields()
 	if !filepath.IsAbs(target) {
 		return refusedField("recover_target", say("restore_relative"))
@@ -181,34 +203,49 @@ func (s *Server) recoverInto(t *task, target, input string, args []string) conce
 		return failed(t, heard, say("recover_failed"), err)
 	}
 	s.store.hold()
-	t.change(func(v *taskView) { v.Commands = commandsOf(v.steps) })
+	t.change(func(v *taskView) { v.Commands = commandsOf(v.steps, isIncident) })
 	v := s.vault(found.Name)
-	return withOtherKinds(t, v, s.recoveredFiles(t, v, target, heard, err), found)
+	if isIncident { // the steps rewind the buckets, whose newest state is the intruder's
+		found.Buckets = nil
+	}
+	return withOtherKinds(t, v, s.recoveredFiles(t, v, wish, heard, err), found)
 }
 
 func recoverFields() []input {
 	return []input{
-		ask(inputLines, "store", "recover_disks"), ask(inputText, "target", "recover_target"),
+		ask(inputLines, "store", "recover_disks"), ask(inputText, "target", "recover_target"), ask(inputText, "at", "recover_at"),
 		ask(inputText, "bootstrap", "recover_place").forFlag("pointer"),
 	}
 }
 
-// recoveredFiles says what has become of the files of a vault that was found.
-func (s *Server) recoveredFiles(t *task, v *vaultState, target string, heard transcript, err error) concern {
-	if choice := decoded[messages.LossChoice](heard); choice != nil {
-		return afterLoss(v, target, choice)
-	}
+// flawOf says why a restore of all hosts has not brought everything back. It is false if it has.
+func flawOf(t *task, target string, heard transcript, err error) (concern, bool) {
 	switch code := heard.exitName(); {
 	case code == "E_SOURCE_UNREAD":
 		t.unfold()
-		return concern{Tone: watch, Text: say("recover_partly", "target", target), Next: say("recover_partly_next")}
+		return concern{Tone: watch, Text: say("recover_partly", "target", target), Next: say("recover_partly_next")}, true
 	case code == "E_DATA_LOST":
 		t.unfold() // the hint names the copies
-		return concern{Tone: bad, Text: say("restore_gone"), Next: say("recover_rest", "target", target)}
+		return concern{Tone: bad, Text: say("restore_gone"), Next: say("recover_rest", "target", target)}, true
 	case code == "E_DATA_OUT_OF_REACH":
-		return concern{Tone: bad, Text: say("restore_out_of_reach"), Next: say("recover_repeat")}
+		return concern{Tone: bad, Text: say("restore_out_of_reach"), Next: say("next_unseen")}, true
 	case err != nil:
-		return failed(t, heard, say("restore_failed"), err)
+		return failed(t, heard, say("restore_failed"), err), true
+	}
+	return concern{}, false
+}
+
+// recoveredFiles says what has become of the files of a vault that was found.
+func (s *Server) recoveredFiles(t *task, v *vaultState, wish recoveryWish, heard transcript, err error) concern {
+	target := wish.target
+	if choice := decoded[messages.LossChoice](heard); choice != nil {
+		return afterLoss(v, target, choice, "at", wish.at)
+	}
+	if flaw, isFlawed := flawOf(t, target, heard, err); isFlawed {
+		if heard.exitName() == "E_DATA_OUT_OF_REACH" {
+			flaw.Next = say("recover_repeat")
+		}
+		return flaw
 	}
 	done := concern{Tone: sound, Text: say("recover_done", "target", target), Next: say("recover_done_next")}
 	if t.snapshot().countWarnings(messages.WarnNoQuorum) > 0 { // no backup can be resumed
@@ -219,11 +256,12 @@ func (s *Server) recoveredFiles(t *task, v *vaultState, target string, heard tra
 	return done
 }
 
-// afterLoss leads to the last backups before a sudden loss, which a recovery has met.
-func afterLoss(v *vaultState, target string, choice *messages.LossChoice) concern {
+// afterLoss leads to the state before a sudden loss, which a recovery has met. Pairs are values for that form.
+func afterLoss(v *vaultState, target string, choice *messages.LossChoice, pairs ...string) concern {
 	c := concern{Tone: bad, Text: say("recover_after_loss", "target", target), Next: say("sudden_gone")}
-	for _, id := range choice.Before {
-		c.Next, c.Buttons = say("recover_before_loss"), append(c.Buttons, link{URL: v.wholeRestoreURL(id), Text: say("recover_snapshot", "id", short(id))})
+	if len(choice.Before) > 0 {
+		c.Next = say("recover_before_loss")
+		c.Buttons = []link{v.setBackButton(choice.Before, append(pairs, "beside", target)...)}
 	}
 	c.Buttons = append(c.Buttons, link{URL: v.url + "/", Text: say("setup_show")})
 	return c
@@ -244,10 +282,15 @@ func withOtherKinds(t *task, v *vaultState, c concern, found *messages.Claimed) 
 	return c
 }
 
-// commandsOf returns the steps after a recovery for which the page has no button.
-func commandsOf(steps []messages.NextStep) (all []copyLine) {
+// commandsOf returns the steps after a recovery for which the page has no button. After a break-in, setup has its place
+// in their order, and flags that the button lacks.
+func commandsOf(steps []messages.NextStep, isIncident bool) (all []copyLine) {
+	shown := []string{"revoke", "restore_database", "start_database", "put_back", "load_dump", "take_over", "rewind", "restore_bucket"}
+	if isIncident {
+		shown = append(shown, "setup")
+	}
 	for _, step := range steps {
-		if step.Kind == "put_back" || step.Kind == "load_dump" {
+		if slices.Contains(shown, step.Kind) {
 			all = append(all, copyLine{gloss("step_"+step.Kind, step.Text), step.Command})
 		}
 	}
