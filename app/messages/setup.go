@@ -130,7 +130,7 @@ type SetupEnd struct {
 func (SetupEnd) MessageType() string { return "setup" }
 
 type Todo struct {
-	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, revoke, old_node, start_node, renew, not_resumed, sudden_loss, no_job, review, new_key, dump, continuous, log_ping, links, notify, test_notify, run_job, run_drill, start_scheduler, repair_at_login, or fix_ and a step
+	Kind    string   `json:"kind"` // print_kit, delete_kit, hand_out_cards, tell_guardians, add_operators, guard, revoke, old_node, start_node, renew, not_resumed, sudden_loss, no_job, narrow_rights, delete_reader, remove_kit, review, new_key, dump, continuous, log_ping, links, notify, test_notify, run_job, run_drill, start_scheduler, repair_at_login, or fix_ and a step
 	Message string   `json:"message"`
 	Items   []string `json:"items"` // files, or a command
 }

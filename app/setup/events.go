@@ -3,6 +3,7 @@ package setup
 import (
 	"holdfast/app/backup/servers"
 	"holdfast/internal/notify"
+	"holdfast/ledger"
 	"holdfast/vault/jobs"
 )
 
@@ -86,6 +87,17 @@ type GatewayInstalled struct {
 // SmallChunksUnused says that some jobs have a database, and could use small chunks.
 type SmallChunksUnused struct{ Jobs []string }
 
+// RightsSet says that this machine is enrolled again, with the rights that it keeps.
+type RightsSet struct {
+	Rights ledger.Rights
+	Quota  int64 // on all operators together; 0 for no limit
+}
+
+// RightsWait says that this machine keeps full rights for now, because it lacks its first backup or the kit.
+type RightsWait struct{ Rights ledger.Rights }
+
+func (RightsSet) event()         {}
+func (RightsWait) event()        {}
 func (KitSetAside) event()       {}
 func (LostUnknown) event()       {}
 func (LostNotNoted) event()      {}

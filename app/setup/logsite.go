@@ -114,7 +114,7 @@ func (r Run) LogSite(ctx context.Context) (LogSite, error) {
 
 	buckets := status.Buckets
 	switch {
-	case v.Replica.Rights() != ledger.Full:
+	case !v.Replica.Rights().CanWriteBuckets(), r.LastingRights() == ledger.Append:
 		s.elsewhere = "this machine may only add backups, so it cannot make the log's bucket"
 	case buckets == nil, buckets.Commit.Lane == v.Replica.Device():
 		r.findGateway(ctx, &s)

@@ -68,9 +68,14 @@ type Plan struct {
 	// These are known only while the plan is applied.
 	ID      ident.CID
 	Charter ledger.Charter
-	Full    bool              // this machine may read and delete
+	Rights  ledger.Rights     // that this machine has now; see LastingRights
 	Revoked []ident.PublicKey // by this run
 	Resumed []string          // the lost machines' jobs that this run has written
+
+	Enrolling    bool                      // setup has enrolled this machine, and its rights are not final
+	hasStored    bool                      // this machine had entries before this run
+	grants       map[ident.PublicKey]Terms // of the other devices that could add
+	bucketWriter ident.PublicKey           // the last of the others that has written the buckets
 }
 
 // OnStore reports whether the vault is, or will be, in a store on this machine's own disks.

@@ -89,7 +89,7 @@ func (r Run) CheckAdditions() (err error) {
 // jobBase is what all new jobs have in common.
 func (p *Plan) jobBase() jobs.NewJob {
 	j := jobs.NewJob{Vault: p.Name}
-	if p.Full {
+	if p.StaysFull() {
 		j.Keep = KeepFor(p.Charter)
 	}
 	if !p.NoSchedule {

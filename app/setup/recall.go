@@ -11,6 +11,9 @@ import (
 
 // Recall asks the vault what the machines did that this one may have replaced, and notes that for the Successor.
 func (r Run) Recall(ctx context.Context, v *vault.Session) {
+	if r.Enrolling {
+		r.noteDevices(v.Replica.History, v.Replica.Device())
+	}
 	if !r.needsRecall(v) {
 		return
 	}
@@ -37,6 +40,7 @@ func (p *Plan) needsRecall(v *vault.Session) bool {
 	}
 	record, damaged := p.Successor().Book().Load()
 	mayReplace := p.Start == StartKit || p.isUnusedWithKit(v) || p.TakeOver || len(p.Revoked) > 0
+	mayReplace = mayReplace || p.Enrolling
 	isFirst := mayReplace && len(record.Machines) == 0
 	return isFirst || record.Unread || damaged != nil || !p.AsOf.IsZero()
 }

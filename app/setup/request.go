@@ -27,6 +27,8 @@ type Request struct {
 	Name      string   // of the vault
 	Phrase    string   // the file with the kit of an existing vault; - is standard input
 
+	FullRights bool // and no quota, whichever machine this one replaces
+
 	// A new vault.
 	KitFile     string
 	Operators   []string // by name or fingerprint; none means all

@@ -60,7 +60,7 @@ func (r Run) Vault(ctx context.Context, c vault.CreateOptions, copies []string) 
 			return refuse(Unfinished, err)
 		}
 	case StartKit:
-		return r.Commands.Enrol(ctx)
+		return r.enrol(ctx)
 	case StartExisting:
 	}
 	return nil

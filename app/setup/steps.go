@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"holdfast/ledger"
 	"holdfast/vault"
 )
 
@@ -28,7 +27,8 @@ const (
 
 // Opened notes what the open vault says of itself, and returns the steps that are due in it, in their order.
 func (p *Plan) Opened(v *vault.Session) []VaultStep {
-	p.ID, p.Charter, p.Full = v.Replica.Vault(), v.Replica.Charter(), v.Replica.Rights() == ledger.Full
+	p.ID, p.Charter, p.Rights = v.Replica.Vault(), v.Replica.Charter(), v.Replica.Rights()
+	p.loadEnrolment()
 	if p.Written.Vault != p.ID {
 		p.Written = Written{}
 	}
@@ -56,6 +56,7 @@ const (
 	RereadJobs    JobStep = iota + 1 // the file may have been edited during the questions
 	ResumeLost                       // its settings may answer what is still open
 	HandOnLost                       // see Successor.HandOn
+	PrepareRights                    // see Run.PrepareRights
 	TestRoutes                       // see Run.Notify
 	WriteJobs                        // see Run.Jobs
 	StartLogs                        // see Run.StartLogs
@@ -64,6 +65,7 @@ const (
 	ReportLogs                       // which seconds of each database can be restored
 	FinishMove                       // today's files go before the history
 	NameLosses                       // of the first backups, against the lost machine's last
+	NarrowRights                     // see Run.NarrowRights
 	SucceedOld                       // hand on what was kept for the vault that was given up
 	ResumeCopies                     // after the first backups, so that the copies get those too
 	ScheduleDrill                    // it needs a snapshot
@@ -109,6 +111,10 @@ func (p *Plan) isDue(step JobStep, done Progress) bool {
 		return false
 	case step == FinishMove:
 		return done.Moving
+	case step == PrepareRights:
+		return !done.Moving && p.changesRights()
+	case step == NarrowRights:
+		return p.Enrolling
 	case step == SucceedOld:
 		return p.StartOver
 	case step == ScheduleDrill:

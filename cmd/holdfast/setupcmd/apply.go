@@ -108,6 +108,10 @@ func (s narrator) show(event setup.Event) {
 		}
 	case setup.GatewayInstalled:
 		s.session.step("gateway", stateDone, "The vault's gateway runs as a service at %s.%s", e.Address, prose.Mark(e.TookOver, " It has taken over the lost machine's buckets."))
+	case setup.RightsSet:
+		s.rightsSet(e)
+	case setup.RightsWait:
+		s.rightsWait(e)
 	case setup.SmallChunksUnused:
 		s.offerSmallChunks(e.Jobs)
 	}

@@ -12,7 +12,7 @@ import (
 
 // stepMessage is printed by setup at the end of each step; for job, schedule and backup once for each job.
 type stepMessage struct {
-	Step    string          `json:"step"`  // store, vault, kit, guardians, node, old_machine, resume, notify, job, dump, gateway, log, schedule, backup or drill
+	Step    string          `json:"step"`  // store, vault, kit, guardians, node, old_machine, resume, rights, notify, job, dump, gateway, log, schedule, backup or drill
 	State   state           `json:"state"` // done, present (nothing was to do), skipped or failed
 	Message string          `json:"message"`
 	Todo    []messages.Todo `json:"todo,omitempty"` // of the step kit: what should not wait for the first backup

@@ -112,7 +112,7 @@ func (s *installer) conclude(err error) error {
 
 // openTodo returns the kind of the gravest todo that leaves a set-up incomplete; empty if there is none.
 func openTodo(all []messages.Todo) string {
-	for _, kind := range []string{todoSuddenLoss, todoNoJob, todoNotResumed, todoUnfinished} {
+	for _, kind := range []string{todoSuddenLoss, todoNoJob, todoNotResumed, todoUnfinished, todoNarrow} {
 		if slices.ContainsFunc(all, func(t messages.Todo) bool { return t.Kind == kind }) {
 			return kind
 		}

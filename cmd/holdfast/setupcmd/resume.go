@@ -202,6 +202,9 @@ func (s *resumer) nameNotResumed() {
 
 func (s *resumer) todoResume(l *resume.Lost, open []resume.Item) {
 	again := func(flags ...string) string {
+		if s.plan.Enrolling { // its rights are not final
+			return s.session.setupWithKit(flags...)
+		}
 		if s.plan.NoSchedule {
 			flags = append(flags, "--no-schedule")
 		}

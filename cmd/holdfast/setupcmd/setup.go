@@ -122,6 +122,7 @@ func (f *flags) define(fl *pflag.FlagSet, r *setup.Request) {
 	f.defineLeftOut(fl, "with --"+fromOffsiteFlag+" or --"+moveFlag+": ")
 	fl.StringVar(&r.Phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
 	fl.StringArrayVar(&f.revoke, "revoke", nil, "with --phrase-file: revoke this old machine, by name or key, before the first backup")
+	fl.BoolVar(&r.FullRights, fullRightsFlag, false, "with --phrase-file: full rights and no quota (default: those of the machine that this one replaces)")
 	fl.StringVar(&f.savedKeys, thisnode.SavedKeysFlag, "", "rebuild the lost machine's node from this `file` of holdfast node save-keys")
 	defineResume(fl, r)
 	fl.Lookup("as-of").Usage = "offer the lost machine's settings of this `time`, such as 3d; with --" + fromOffsiteFlag + ", leave out all later uploads"
@@ -189,7 +190,7 @@ func (s *session) lock(ctx context.Context) (unlock func(), err error) {
 
 func (s *installer) run(ctx context.Context, paths []string) error {
 	s.plan.Recalls = true
-	if err := cmp.Or(s.lost.readResumeFlags(), s.session.checkSavedKeys(), s.session.checkConfigFolder(), s.session.checkLogFlags()); err != nil {
+	if err := cmp.Or(s.lost.readResumeFlags(), s.session.checkSavedKeys(), s.session.checkConfigFolder(), s.session.checkLogFlags(), s.session.checkFullRights()); err != nil {
 		return err
 	}
 	if done, err := s.startFromCopy(ctx, paths); done || err != nil {

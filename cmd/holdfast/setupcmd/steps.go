@@ -38,6 +38,8 @@ func (t *stepper) Take(ctx context.Context, step setup.JobStep) (err error) {
 		err = i.lost.resumeAndAsk(ctx)
 	case setup.HandOnLost:
 		i.lost.handOnStep()
+	case setup.PrepareRights:
+		s.noteRights(s.applying().PrepareRights(ctx, s.Open))
 	case setup.TestRoutes:
 		err = s.refused(s.asScheduled(func() error { return s.applying().Notify(ctx) }))
 	case setup.WriteJobs:
@@ -56,6 +58,8 @@ func (t *stepper) Take(ctx context.Context, step setup.JobStep) (err error) {
 		err = i.finishMove(ctx, len(t.jobs) > 0)
 	case setup.NameLosses:
 		i.lost.nameLosses(ctx)
+	case setup.NarrowRights:
+		s.noteRights(s.applying().NarrowRights(ctx, s.Open, t.Progress()))
 	case setup.SucceedOld:
 		i.succeedStep(ctx)
 	case setup.ResumeCopies:

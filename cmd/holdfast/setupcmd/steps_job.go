@@ -95,9 +95,9 @@ func (s *session) runJob(ctx context.Context, j jobs.Job) error {
 }
 
 func (s *installer) drillStep(ctx context.Context, timed bool) {
-	if !timed || !s.plan.Full {
+	if !timed || !s.plan.StaysFull() {
 		s.session.step("drill", stateSkipped, "No timer tests whether the files can be restored.")
-		if s.plan.Full {
+		if s.plan.StaysFull() {
 			s.session.todo("run_drill", "Test once a week that the files can be restored:", s.session.command("drill"))
 		}
 		return

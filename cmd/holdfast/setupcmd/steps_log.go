@@ -85,7 +85,7 @@ func (s *installer) reportKept(ctx context.Context, l *setup.Log, failure string
 		s.session.failed(logStep, failure, errors.New(cmp.Or(status.Error, "its log has no base yet")), s.continuousCommand())
 	default:
 		restore := remedy.Command{"restore"}
-		if !s.plan.Full { // this machine may not read
+		if !s.plan.LastingRights().CanRead() { // this machine may not read
 			restore = remedy.Command{"recover", "--phrase-file", "KIT"}
 		}
 		text := fmt.Sprintf("Every second of %s since %s can be restored. Job %s makes the bases, and a service sends the log. To restore:",
