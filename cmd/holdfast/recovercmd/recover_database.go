@@ -21,7 +21,7 @@ func (f *offlineFlags) databaseFlags(c *cobra.Command) {
 	c.Long += "\n\nIt names the seconds that each database with a log can be restored to. --database restores one\n" +
 		"from any of these sources, as it does in restore."
 	c.Long += "\n\nAfter a break-in, --at restores every source, dump and database as it was at that time. It ends with the\n" +
-		"devices, and the commands that revoke the replaced ones and rewind the buckets, in a safe order."
+		"machines that have access, and the commands that revoke the replaced ones and rewind the buckets."
 	c.Example += "\n  holdfast recover --phrase-file kit.txt --at '2026-12-10 18:59:58' --target /srv/restore" +
 		"\n  holdfast recover --phrase-file kit.txt --database postgresql --at '2026-12-10 18:59:58' --target /srv/db"
 	c.Flags().StringVar(&f.restore.Database.Name, "database", "", restoring.DatabaseHelp)
