@@ -148,7 +148,7 @@ func ofLogOf(job jobs.State) []concern.Concern {
 	case !job.LogRuns:
 		c = warning(LogInterrupted, name, "the log of database "+name+" is not sent: "+LogTrouble(job), JobNext(job))
 	case job.Log.Error != "":
-		c = warning(LogInterrupted, name, "the log of database "+name+" is not sent: "+LogTrouble(job), remedy.Stepf("fix that, and the service goes on by itself"))
+		c = warning(LogInterrupted, name, "the log of database "+name+" is not sent: "+LogTrouble(job), logNext(job))
 	case job.Log.Standby, job.Open, !job.Log.Since.IsZero():
 		return nil
 	default:

@@ -81,7 +81,7 @@ func JobNext(s jobs.State) remedy.Remedy {
 	case isLogDown:
 		return run.With("--follow").Step()
 	case !s.LogFailedAt().IsZero():
-		return remedy.Stepf("fix that, and the service goes on by itself; to turn the log off: %v", remedy.Command{"config", "change", s.Name, "--no-continuous"})
+		return remedy.Stepf("%v; to turn the log off: %v", logNext(s), remedy.Command{"config", "change", s.Name, "--no-continuous"})
 	case len(s.DueHooks) > 0:
 		return remedy.Stepf("%v && %v", run.With("--finish"), run)
 	}
@@ -137,4 +137,12 @@ func JobError(s jobs.State) string {
 		return cause
 	}
 	return s.Error
+}
+
+// logNext is the step for a service that runs, and fails. After a second break it waits for its next base.
+func logNext(s jobs.State) remedy.Remedy {
+	if s.Log.Since.IsZero() {
+		return remedy.Stepf("fix that, and make a base at once with %v", remedy.Command{"run", s.Name}.WithIf(s.File != "", "--config", s.File))
+	}
+	return remedy.Stepf("fix that, and the service goes on by itself")
 }

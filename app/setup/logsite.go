@@ -15,10 +15,10 @@ import (
 	"holdfast/internal/system/diskspace"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
+	"holdfast/recovery/dbrestore"
 	"holdfast/recovery/resume"
 	"holdfast/snapshot/dblog"
 	"holdfast/vault"
-	"holdfast/vault/catalog"
 	"holdfast/vault/deletion/longpast"
 	"holdfast/vault/jobs"
 )
@@ -184,13 +184,9 @@ func (p *Plan) foreignDatabases(ctx context.Context, v *vault.Session, config ga
 		if !isLog {
 			continue
 		}
-		bases, err := v.Catalog.Snapshots(ctx, catalog.Filter{Tags: []string{dblog.Tag(name)}})
+		maker, err := dbrestore.LastMaker(ctx, v.Catalog, name)
 		if err != nil {
 			return nil, err
-		}
-		var maker ident.PublicKey
-		if len(bases) > 0 {
-			maker = bases[len(bases)-1].Maker()
 		}
 		if maker != v.Replica.Device() && !p.isGone(maker) {
 			names = append(names, name)

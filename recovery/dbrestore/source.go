@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/bucket/tablestore"
+	"holdfast/internal/ident"
 	"holdfast/p2p/poll"
 	"holdfast/recovery/offline"
 	"holdfast/snapshot/dblog"
@@ -146,6 +147,17 @@ func (s *Source) bases(ctx context.Context) (map[string][]catalog.Snapshot, erro
 		}
 	}
 	return byName, err
+}
+
+// LastMaker returns the device that has made a database's newest base, or zero. A tag that was removed since still counts.
+func LastMaker(ctx context.Context, cat *catalog.Catalog, name string) (maker ident.PublicKey, _ error) {
+	all, err := withFirstTags(ctx, cat)
+	for _, snap := range all {
+		if database, _ := DatabaseOf(snap); database == name {
+			maker = snap.Maker()
+		}
+	}
+	return maker, err
 }
 
 // DatabaseOf returns the database that a snapshot was made as a base of.

@@ -150,6 +150,7 @@ production() {
 	sleep 2
 	sql 'drop database shop'
 	sleep 7
+	[ "$story" != long ] || on shop tag --all --clear # the successor must still know the log as its own
 	if [ "$story" = long ]; then
 		mkdir copy
 		on shop offsite add "$T/copy" --no-locks --yes
