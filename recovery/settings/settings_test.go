@@ -83,7 +83,7 @@ func TestNoSecretTravelsUnasked(t *testing.T) {
 func TestGeneratedDumpsTravelWhole(t *testing.T) {
 	s := collected(t, "[jobs.pg]\nstdin-name = 'pg.sql'\n"+
 		"command = ['/usr/sbin/runuser', '-u', 'postgres', '--', '/usr/bin/pg_dumpall', '--no-password', '--host=/run/pg', '--port=5432']", "a-secret")
-	want := Dump{PostgreSQL, "pg_dumpall", "postgres", []string{"--host=/run/pg", "--port=5432"}}
+	want := Dump{Product: PostgreSQL, Program: "pg_dumpall", User: "postgres", Server: []string{"--host=/run/pg", "--port=5432"}}
 	if got, ok := s.Jobs[0].Dump(); !ok || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
