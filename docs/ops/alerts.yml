@@ -253,7 +253,7 @@ groups:
           summary: "the S3 gateway {{ $labels.instance }} refuses uploads for lack of space"
           description: "Reads and deletions go on. Ask the operators for more space; holdfast status on its machine has the details."
       - alert: HoldfastLogSilent
-        expr: holdfast_gateway_log_age_seconds > 300 or holdfast_status_log_age_seconds > 300
+        expr: max by (instance, database) (holdfast_gateway_log_age_seconds) > 300 or max by (instance, database) (holdfast_status_log_age_seconds) > 300
         labels:
           severity: critical
         annotations:

@@ -205,8 +205,8 @@ func (s *logShop) restoresAllOfOneTime(source, at []string) {
 		s.Errorf("%v has restored the log %q", source, got)
 	}
 	s.Has(errs, "mariadb-binlog --no-defaults --start-position=0", "holdfast setup")
-	if strings.Contains(errs, dblog.Bucket("orders")) {
-		s.Errorf("%v names the log's bucket:\n%s", source, errs)
+	if strings.Contains(errs, dblog.Bucket("orders")) || strings.Contains(errs, "orders.sql is a dump") {
+		s.Errorf("%v names the log's bucket, or says to load its base:\n%s", source, errs)
 	}
 }
 

@@ -32,7 +32,8 @@ func (p *plan) findLoads() {
 			p.dumps[i].product = dump.Product
 			step.Text, step.Command = "Start a new, empty "+dump.Product+" server, and load its dump:", loadCommand(dump, d.restored)
 		}
-		if generated && p.isOutdone(d, dump.Product) {
+		isOutdone := generated && p.isOutdone(d, dump.Product)
+		if isOutdone || p.incident.hasLogOf(d) {
 			continue
 		}
 		p.steps = append(p.steps, p.amongOthers(step, d, restored))

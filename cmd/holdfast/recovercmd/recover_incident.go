@@ -2,6 +2,7 @@ package recovercmd
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"holdfast/app/messages"
@@ -56,6 +57,11 @@ func (p *plan) restoreDatabases(ctx context.Context, src restoring.DatabaseSourc
 	for _, d := range p.incident.databases {
 		p.steps = append(p.steps, d.Step)
 	}
+}
+
+// hasLogOf reports whether a dump is a base of a database that its log has given.
+func (in incident) hasLogOf(dump source) bool {
+	return slices.ContainsFunc(in.databases, func(d restoring.RestoredDatabase) bool { return d.Exact && d.Name == dump.baseOf })
 }
 
 // isOutdone reports whether logs have given as many servers of a dump's host and product as there are dumps of them.

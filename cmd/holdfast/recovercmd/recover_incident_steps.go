@@ -97,6 +97,7 @@ func (f recoverFlags) incidentSteps(ctx context.Context, s *vault.Session, st po
 		}
 	}
 	setup := resume[0]
+	setup.Command += " " + shell.Words("--as-of", typed.FormatTime(p.incident.at)) // later settings and backups are the intruder's
 	hasLogs := len(p.incident.databases) > 0
 	if hasLogs {
 		setup.Text = "Once the database runs, resume its log, the backups and all else that the lost machine did:"

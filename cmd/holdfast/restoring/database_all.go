@@ -15,6 +15,7 @@ import (
 
 // RestoredDatabase is a database whose folder is written.
 type RestoredDatabase struct {
+	Name    string
 	Host    string
 	Product dblog.Product
 	Exact   bool              // it has reached the chosen second
@@ -72,7 +73,7 @@ func (src DatabaseSource) restoreBelow(ctx context.Context, a *cli.App, name str
 	if !q.At.IsZero() {
 		flags.At = typed.FormatTime(q.At)
 	}
-	d = RestoredDatabase{Host: c.Host, Product: c.Server.Product}
+	d = RestoredDatabase{Name: name, Host: c.Host, Product: c.Server.Product}
 	src.keep = func(step messages.NextStep) { d.Step = step }
 	err = src.RestoreDatabase(ctx, a, flags)
 	d.Exact = err == nil
