@@ -233,7 +233,8 @@ func onlyHost(points []Point) (Point, error) {
 	}
 	var hosts []string
 	for _, p := range points {
-		if points[0].Second.Sub(p.Second) <= timely {
+		wasReplaced := p.Second.Before(points[0].Since)
+		if !wasReplaced && points[0].Second.Sub(p.Second) <= timely {
 			hosts = append(hosts, p.Host)
 		}
 	}

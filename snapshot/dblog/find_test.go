@@ -77,6 +77,19 @@ func TestTwoHostsNeedAName(t *testing.T) {
 	}
 }
 
+func TestASuccessorNeedsNoName(t *testing.T) {
+	var a dblogtest.Archive
+	lost, successor := newWriter(t, &a, "db1"), newWriter(t, &a, "db2")
+	lost.send(0, 19)
+	successor.since = 40
+	successor.send(40, 49)
+	for _, at := range []time.Time{second(60), {}} {
+		if p, err := dblog.Find(t.Context(), &a, dblog.Query{At: at}); err != nil || p.Host != "db2" {
+			t.Errorf("%v gives %q, %v", at, p.Host, err)
+		}
+	}
+}
+
 func TestCutNeedsEveryRecord(t *testing.T) {
 	for name, spoil := range map[string]func(*writer){
 		"a record is missing": func(w *writer) { w.encode(w.record(10, 14)) },

@@ -46,5 +46,3 @@ func parseKey(key string) (label, bool) {
 }
 
 func (l label) last() int64 { return l.first + l.marks - 1 }
-
-func (l label) has(second int64) bool { return l.first <= second && second <= l.last() }
