@@ -73,12 +73,13 @@ func (s *Source) list(ctx context.Context, name string, bases []catalog.Snapshot
 
 // eachMachine goes back from each machine to the one that it has replaced.
 func eachMachine(ctx context.Context, a Archive, notBefore time.Time, bases []catalog.Snapshot) (all []Database, _ error) {
-	for before := (time.Time{}); len(all) < maxHosts; {
+	var before time.Time
+	for range maxHosts {
 		points, err := eachHost(ctx, a, before)
 		if err != nil {
 			return all, err
 		}
-		known, earliest := len(all), time.Time{}
+		var earliest time.Time // also of a machine whose bases are gone
 		for _, p := range points {
 			if slices.ContainsFunc(all, func(d Database) bool { return d.Host == p.Host }) {
 				continue
@@ -102,7 +103,7 @@ func eachMachine(ctx context.Context, a Archive, notBefore time.Time, bases []ca
 				all = append(all, Database{Name: a.Database, Host: p.Host, HasRivals: len(points) > 1, Server: p.Server, Spans: spans})
 			}
 		}
-		if len(all) == known {
+		if earliest.IsZero() {
 			break
 		}
 		before = earliest.Add(-time.Second)

@@ -253,8 +253,8 @@ func TestASecondOutlastsItsOwnBase(t *testing.T) {
 	s.last.First = last.Unix()
 	s.send([]byte("c"), s.nextSecond())
 	restore := []string{"restore", "--database", "orders", "--target", t.TempDir()}
-	s.prints(exit.Usage, restore, "with --host: db, new")
-	s.prints(exit.Failed, append(restore, "--host", "new"), "the base of that second is not there")
+	s.prints(exit.Failed, restore, "the base of that second is not there")
+	s.restores(exit.Done, "ab", "restore", "--host", "db")
 	s.On("empty")
 	out, _ := s.Run(0, "recover", "--phrase-file", s.Kit)
 	if s.Has(out, " to "+typed.FormatTime(last)); strings.Count(out, "any second") != 1 {

@@ -59,9 +59,12 @@ func (p *plan) restoreDatabases(ctx context.Context, src restoring.DatabaseSourc
 	}
 }
 
-// hasLogOf reports whether a dump is a base of a database that its log has given.
+// hasLogOf reports whether a dump is a base of a database that its log has given. Tags do not decide, since an intruder can remove them.
 func (in incident) hasLogOf(dump source) bool {
-	return slices.ContainsFunc(in.databases, func(d restoring.RestoredDatabase) bool { return d.Exact && d.Name == dump.baseOf })
+	return slices.ContainsFunc(in.databases, func(d restoring.RestoredDatabase) bool {
+		isSameSource := settings.DeviceOf(d.Base) == dump.device && settings.SourceIn(d.Base).Stream == dump.old
+		return d.Exact && isSameSource
+	})
 }
 
 // isOutdone reports whether logs have given as many servers of a dump's host and product as there are dumps of them.

@@ -19,7 +19,6 @@ import (
 	"holdfast/internal/prose"
 	"holdfast/internal/system/inuse"
 	"holdfast/internal/system/shell"
-	"holdfast/recovery/dbrestore"
 	"holdfast/recovery/putback"
 	"holdfast/recovery/settings"
 	"holdfast/snapshot"
@@ -36,7 +35,6 @@ type source struct {
 	bytes     int64  // 0 if the snapshot has other paths too
 
 	chosen  bool   // the owner has accepted its old path
-	baseOf  string // the database whose log applies to a stream; empty if there is none
 	product string // of the server that a stream is a dump of; empty if that is unknown
 }
 
@@ -60,7 +58,6 @@ func (p *plan) findSources(hosts catalog.AllHosts) {
 		for _, old := range paths {
 			s := source{host: snap.Info.Host, job: stored.Job, old: old, device: settings.DeviceOf(snap), time: stored.Time}
 			s.restored = filepath.Join(p.flags.restore.Options.Target, hosts.Folders()[i], filepath.FromSlash(snapshot.PathIn(old)))
-			s.baseOf, _ = dbrestore.DatabaseOf(snap)
 			if len(paths) == 1 {
 				s.bytes = stored.Bytes
 			}

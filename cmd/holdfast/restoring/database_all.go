@@ -11,11 +11,12 @@ import (
 	"holdfast/cmd/holdfast/cli"
 	"holdfast/internal/typed"
 	"holdfast/snapshot/dblog"
+	"holdfast/vault/catalog"
 )
 
 // RestoredDatabase is a database whose folder is written.
 type RestoredDatabase struct {
-	Name    string
+	Base    catalog.Snapshot
 	Host    string
 	Product dblog.Product
 	Exact   bool              // it has reached the chosen second
@@ -73,7 +74,7 @@ func (src DatabaseSource) restoreBelow(ctx context.Context, a *cli.App, name str
 	if !q.At.IsZero() {
 		flags.At = typed.FormatTime(q.At)
 	}
-	d = RestoredDatabase{Name: name, Host: c.Host, Product: c.Server.Product}
+	d = RestoredDatabase{Base: c.Snapshot, Host: c.Host, Product: c.Server.Product}
 	src.keep = func(step messages.NextStep) { d.Step = step }
 	err = src.RestoreDatabase(ctx, a, flags)
 	d.Exact = err == nil
